@@ -281,7 +281,7 @@ impl Program {
     /// What a command ends, and the plain units that it restarts. The services of modules have a watch of their own.
     pub(crate) fn ended_by(&self, call: &CommandCall, text: &str) -> Ended {
         let mut ended = Ended::by([text]);
-        ended.restarted.retain(|unit| {
+        ended.launched.retain(|unit| {
             // Any restart may interrupt something, such as the host's place in a pool.
             let impact = self.impact_of_text(call, &format!("systemctl restart {unit}"));
             let mut affected = self.affected_by(&impact).into_iter();

@@ -39,6 +39,13 @@ impl ServiceDefinition {
         !is_harmless_text(&self.stop_command())
     }
 
+    /// Whether its command is one of systemd's.
+    pub(crate) fn has_unit(&self) -> bool {
+        !crate::shell::Ended::by([self.stop_command().as_str()])
+            .interrupted
+            .is_empty()
+    }
+
     fn stop_command(&self) -> String {
         let parts = self.command.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) => text.as_str(),

@@ -142,7 +142,7 @@ impl Interrupted {
         given: &BTreeMap<String, String>,
     ) -> Option<Plan> {
         let choice = InventoryChoice::File(now.inventory_file()?.to_owned());
-        let project = Project::for_run(&choice, self.opening().has_all_take_outs).ok()?;
+        let project = Project::for_run(&choice, self.revision()).ok()?;
         let (project, _) = project
             .with_journaled(texts, Path::new(&self.opening().script))
             .ok()?;

@@ -162,6 +162,13 @@ impl Interrupted {
         &self.account.opening
     }
 
+    pub(super) fn revision(&self) -> crate::inventory::Revision {
+        crate::journal::revision_of(
+            self.opening(),
+            self.account.entries.iter().map(|(_, entry)| entry),
+        )
+    }
+
     /// A parameter of the opening, with the inventory's secrets in their places.
     pub(crate) fn parameter(&self, index: usize, project: &Project) -> Result<String, ProjectError> {
         let (name, recorded) = &self.opening().given[index];
@@ -301,7 +308,7 @@ impl Interrupted {
         };
         let script = PathBuf::from(&opening.script);
         let choice = InventoryChoice::File(file);
-        let mut project = Project::for_run(&choice, opening.has_all_take_outs)?;
+        let mut project = Project::for_run(&choice, self.revision())?;
         if !self.has_file() || self.shipped_runbook().is_some() {
             return project.with_journaled(&self.texts, &script);
         }

@@ -151,6 +151,10 @@ impl Project {
             ..self.opening()
         };
         let journaled = self.open_run(opening)?;
+        journaled
+            .journal
+            .borrow_mut()
+            .push(&crate::journal::revision_entry());
         if let Some(folder) = current_folder() {
             journaled.journal.borrow_mut().push(&folder.entry());
         }

@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
+use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
 use crate::shell::{complaint_topic, has_fallback, is_complaint};
@@ -171,7 +172,7 @@ impl Context<'_> {
             match evaluate(item) {
                 Ok(value) => values.push(value),
                 // An earlier version stopped at the first failure, so its journal may lack the later probes.
-                Err(Stop::Need(asks)) if !self.inventory.installation.is_older_run => {
+                Err(Stop::Need(asks)) if !self.inventory.installation.predates(Revision::AllTakeOuts) => {
                     // The other items will wait for the same fact.
                     if needed.ends_with(&asks) {
                         break;

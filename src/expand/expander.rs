@@ -63,8 +63,8 @@ pub(crate) struct Expander<'a> {
     pub names_instances: bool,
     /// Whether a plain command stops or restarts a service.
     pub has_plain_stops: bool,
-    /// The plain units that commands restart, as words of the shell.
-    pub restarted_units: BTreeSet<String>,
+    /// Whether the script watches units that are no services.
+    pub watches_units: bool,
     /// Functions of the shell that were written for this runbook.
     pub shell_functions: Vec<Vec<String>>,
 }
@@ -114,7 +114,7 @@ impl<'a> Expander<'a> {
             command_facts: Vec::new(),
             names_instances: false,
             has_plain_stops: false,
-            restarted_units: BTreeSet::new(),
+            watches_units: false,
             shell_functions: Vec::new(),
         }
     }

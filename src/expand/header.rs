@@ -95,7 +95,8 @@ impl Expander<'_> {
             .all_steps()
             .any(|step| self.plan.compares_host(&step.kind))
         {
-            lines.push("  Only a run compares a host's units, ports, mounts and login before and after a reboot or upgrade.".to_owned());
+            lines.push("  After a reboot or upgrade, this script compares a host's units. Only a run also compares its ports, mounts,".to_owned());
+            lines.push("  addresses, routes, sockets, timers and login, and starts units that are behind a socket or not enabled.".to_owned());
         }
         let follows_budgets = |kind: &StepKind| matches!(kind, StepKind::On(on) if on.mode.follows_budgets());
         if self.plan.all_steps().any(|step| follows_budgets(&step.kind)) {

@@ -9,7 +9,9 @@ use super::fill_in::fill_in_shell;
 use super::names::Library;
 use super::options::takes_lock;
 use super::steps::lines::{function, single};
-use crate::library::{LOCK_PROGRAM, OBSERVER_PROGRAM, RELAY_PROGRAM, UNIT_PROGRAM};
+use crate::library::{
+    BEFORE_REBOOT_PROGRAM, LOCK_PROGRAM, OBSERVER_PROGRAM, RELAY_PROGRAM, UNIT_PROGRAM, UNITS_PROGRAM,
+};
 use crate::plan::Plan;
 
 /// Ends a line of the library that only a script with the maintenance lock needs.
@@ -145,6 +147,7 @@ impl ShellFeatures {
 pub(super) fn shell_library(features: ShellFeatures) -> Vec<String> {
     let mut parts = vec![
         include_str!("runtime/shell/commands.sh"),
+        include_str!("runtime/shell/comparison.sh"),
         include_str!("runtime/shell/endings.sh"),
         include_str!("runtime/shell/flow.sh"),
         include_str!("runtime/shell/installation.sh"),
@@ -156,6 +159,7 @@ pub(super) fn shell_library(features: ShellFeatures) -> Vec<String> {
         include_str!("runtime/shell/service_steps.sh"),
         include_str!("runtime/shell/services.sh"),
         include_str!("runtime/shell/start.sh"),
+        include_str!("runtime/shell/watch.sh"),
         crate::value::DECODE_TEXT,
     ];
     if features.with_lock {
@@ -230,6 +234,12 @@ pub(super) fn node_programs(shell: &str) -> Vec<String> {
             "unit_program",
             "Adapts the command of a service to systemd.",
             &UNIT_PROGRAM,
+        ),
+        ("units_program", "Reads the units of a node.", &UNITS_PROGRAM),
+        (
+            "reboot_program",
+            "Lists what speaks against a reboot.",
+            &BEFORE_REBOOT_PROGRAM,
         ),
         (
             "observer_program",

@@ -146,18 +146,17 @@ impl Expander<'_> {
         }
         body.extend(compared);
         body.push(grouped(&plan.steps, steps));
-        if self
-            .services
-            .iter()
-            .any(|(service, _)| plan.watches_for_crashes(service))
-        {
-            body.push(vec!["check_for_crashes".to_owned()]);
-        } else if !self.restarted_units.is_empty() {
-            body.push(vec!["check_units".to_owned()]);
-        }
         let mut body = all_of(body);
         if self.has_plain_stops || takes_down(&plan.steps) {
             body.push("end_stops".to_owned());
+        }
+        if self.watches_units
+            || self
+                .services
+                .iter()
+                .any(|(service, _)| plan.watches_for_crashes(service))
+        {
+            body.push("look_last".to_owned());
         }
         Ok(block("runbook() {", body, "}"))
     }

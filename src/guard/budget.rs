@@ -29,6 +29,16 @@ pub struct Loss {
     pub nodes: NodeSet,
 }
 
+/// One member of a role. A host may have several.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Member {
+    /// `None` if the inventory does not know it. It then counts as down.
+    pub host: Option<NodeName>,
+    /// `None` if that is unknown, here and below.
+    pub is_up: Option<bool>,
+    pub votes: Option<bool>,
+}
+
 impl Loss {
     /// Whether the role survives it.
     pub fn is_allowed(&self) -> bool {
@@ -53,6 +63,49 @@ impl Budget {
             Budget::Nodes(count) | Budget::Domains(count, _) => *count as usize,
             Budget::None => 0,
         }
+    }
+
+    /// What it would come to if `losing` went down, too. Whatever is unknown counts in the way that refuses.
+    pub(crate) fn loss(
+        &self,
+        members: &[Member],
+        losing: Option<&NodeName>,
+        domain: &dyn Fn(&NodeName) -> String,
+    ) -> Loss {
+        let is_going = |it: &Member| losing.is_some() && it.host.as_ref() == losing;
+        let is_away = |it: &Member| it.is_up != Some(true) || it.host.is_none() || is_going(it);
+        let hosts_away = |members: &[&Member]| -> NodeSet {
+            members
+                .iter()
+                .filter(|it| is_away(it))
+                .filter_map(|it| it.host.clone())
+                .collect()
+        };
+        let all = Vec::from_iter(members);
+        if *self != Budget::Minority {
+            let hosts = members.iter().filter_map(|it| it.host.clone()).collect();
+            let strangers = members.iter().filter(|it| it.host.is_none()).count();
+            return self.count(&hosts, &hosts_away(&all), strangers, domain);
+        }
+        let among = |members: &[&Member]| Loss {
+            members: members.len(),
+            away: members.iter().filter(|it| is_away(it)).count(),
+            may_be_away: self.of(members.len()),
+            nodes: hosts_away(members),
+        };
+        let own = Vec::from_iter(members.iter().filter(|it| is_going(it)));
+        // Members without a vote still go only a few at a time: they serve clients.
+        if !own.is_empty() && own.iter().all(|it| it.votes == Some(false)) {
+            return among(&all);
+        }
+        let of_voters = among(&Vec::from_iter(
+            members.iter().filter(|it| it.votes.unwrap_or(is_away(it))),
+        ));
+        let may_lack_vote = !own.is_empty() && own.iter().all(|it| it.votes != Some(true));
+        if may_lack_vote && of_voters.is_allowed() {
+            return among(&all);
+        }
+        of_voters
     }
 
     /// What it would come to if the members in `away` were away, and `strangers` more of which
@@ -109,6 +162,52 @@ mod tests {
         for (what, members, lost) in cases {
             assert_eq!(Budget::Minority.of(members), lost, "{what}");
         }
+    }
+
+    /// Every cluster of up to four members on three hosts, with every way to fill in what is unknown.
+    #[test]
+    fn allowed_loss_leaves_a_majority_of_voters() {
+        let (hosts, answers) = (
+            ["a", "b", "c"].map(NodeName::from),
+            [Some(true), Some(false), None],
+        );
+        let mut allowed = 0;
+        for size in 1..=4 {
+            for number in 0..27_usize.pow(size) {
+                let member = |place| {
+                    let digit = number / 27_usize.pow(place);
+                    Member {
+                        host: Some(hosts[digit % 3].clone()),
+                        is_up: answers[digit / 3 % 3],
+                        votes: answers[digit / 9 % 3],
+                    }
+                };
+                let members = Vec::from_iter((0..size).map(member));
+                let is_going = |it: &Member| it.host.as_ref() == Some(&hosts[0]);
+                if !is_going(&members[0])
+                    || !Budget::Minority
+                        .loss(&members, Some(&hosts[0]), &ToString::to_string)
+                        .is_allowed()
+                {
+                    continue;
+                }
+                allowed += 1;
+                for filled in 0..1 << (2 * size) {
+                    let guess = |bit: usize| filled >> bit & 1 == 1;
+                    let voters = members
+                        .iter()
+                        .enumerate()
+                        .filter(|(at, it)| it.votes.unwrap_or(guess(2 * at)));
+                    let voters = Vec::from_iter(voters);
+                    let staying = voters
+                        .iter()
+                        .filter(|(at, it)| !is_going(it) && it.is_up.unwrap_or(guess(2 * at + 1)));
+                    let loses_voter = voters.iter().any(|(_, it)| is_going(it));
+                    assert!(!loses_voter || 2 * staying.count() > voters.len(), "{members:?}");
+                }
+            }
+        }
+        assert!(allowed > 1000, "{allowed}");
     }
 
     #[test]

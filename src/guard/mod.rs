@@ -7,6 +7,7 @@ mod budget;
 mod holding;
 mod verdict;
 
+pub(crate) use budget::Member;
 pub use budget::{Budget, Loss};
 pub use holding::{Holding, Look};
 pub use verdict::Verdict;

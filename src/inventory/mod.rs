@@ -22,7 +22,8 @@ pub use describe::{describe_inventory, write_inventory, write_kept_inventory};
 pub(crate) use describe::{describe_without_secrets, matches_stored};
 pub use error::InventoryError;
 pub(crate) use installation::{
-    GivenSetting, Installation, MEMBER_NAME, NodeSecret, SecretSource, SettingValue, secret_variable,
+    GivenSetting, Installation, MEMBER_NAME, NodeSecret, Revision, SecretSource, SettingValue,
+    secret_variable,
 };
 pub use lock::{LOCK_GROUP, LockSettings};
 pub use node::{Login, Node, NodeName, forget_node, name_node};

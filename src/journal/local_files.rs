@@ -1,6 +1,6 @@
-//! The folder in which a run works, and the local files that it has sent.
+//! The folder in which a run works, the local files that it has sent, and its revision.
 //!
-//! Both are stored as replies under the path of a comparison, which no version replays. The texts in this file are a
+//! All are stored as replies under the path of a comparison, which no version replays. The texts in this file are a
 //! part of the journal's format.
 
 use std::collections::BTreeMap;
@@ -8,11 +8,29 @@ use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use super::{Entry, Replied, Reply, fingerprint};
+use super::{Entry, Opening, Replied, Reply, fingerprint};
+use crate::inventory::Revision;
 use crate::transport::{StepPath, in_home};
 
 const FOLDER: &str = "working folder";
 const FILE: &str = "local file";
+const REVISION: &str = "revision";
+
+/// `Opening` is a released type with public fields, so the revision is an entry of its own.
+pub(crate) fn revision_entry() -> Entry {
+    write(0, &StepPath::default(), REVISION, [REVISION, "3"])
+}
+
+pub(crate) fn revision_of<'e>(opening: &Opening, mut entries: impl Iterator<Item = &'e Entry>) -> Revision {
+    if entries.any(|it| read(it, REVISION).is_some()) {
+        return Revision::OneWayBack;
+    }
+    if opening.has_all_take_outs {
+        Revision::AllTakeOuts
+    } else {
+        Revision::First
+    }
+}
 
 /// The folder in which a run began.
 #[derive(Debug, PartialEq, Eq)]

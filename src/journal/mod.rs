@@ -68,7 +68,7 @@ pub use journal_store::{JournalStore, MemoryPages};
 pub use journaling_recorder::JournalingRecorder;
 pub(crate) use kept_file::before_cut;
 pub use kept_file::output_folder_of;
-pub(crate) use local_files::{LocalFile, WorkingFolder, stamp_of};
+pub(crate) use local_files::{LocalFile, WorkingFolder, revision_entry, revision_of, stamp_of};
 pub use manner::{CaughtBy, FanOut};
 pub(crate) use masking::ask_for_old_value;
 pub use open_acts::OpenAct;

@@ -95,7 +95,11 @@ impl PendingAnswers {
 
     /// Whether there is an answer, without reserving it.
     pub fn has(&mut self, key: &OperationKey) -> bool {
-        let found = self.claim(key, true, |row| row.is_answer().then_some(()));
+        self.has_reply(key, true)
+    }
+
+    pub fn has_reply(&mut self, key: &OperationKey, acts: bool) -> bool {
+        let found = self.claim(key, acts, |row| row.is_answer().then_some(()));
         if let Some((index, ())) = found {
             let passed = self.passed.entry(key.path.clone()).or_default();
             passed.insert(passed.partition_point(|it| *it < index), index);

@@ -176,6 +176,13 @@ impl Replay {
         self.left.borrow_mut().has(key)
     }
 
+    /// Whether the journal has a further reply to this probe.
+    pub fn has_reply(&self, path: &StepPath, node: &NodeName, command: &str) -> bool {
+        self.left
+            .borrow_mut()
+            .has_reply(&OperationKey::of(path, Some(node), command), false)
+    }
+
     pub(super) fn lost_output(&self, row: usize) -> Option<(&Row, &LostOutput)> {
         let row = &*self.past.rows()[row];
         Some((row, self.past.lost_output(row)?))

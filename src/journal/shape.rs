@@ -31,7 +31,7 @@ impl RunHistory {
         self.masked.get(&row.order)?.shape.as_deref()
     }
 
-    /// Whether a row is this command with other secrets, or as an earlier release printed it. A probe whose secret is
+    /// Whether a row is this command with other secrets, or as an earlier release sent it. A probe whose secret is
     /// still known must match exactly.
     pub(super) fn has_shape_of(&self, row: &Row, words: &str, acts: bool) -> bool {
         if !matches!(&row.what, What::Command(command) if command.acts == acts) {
@@ -43,6 +43,9 @@ impl RunHistory {
             .is_some_and(|it| acts || it.is_command_lost);
         (may_differ && self.shape(row).is_some_and(|shape| fits(shape, words)))
             || is_former_print(row.words(), words)
+            || [row.words(), words]
+                .iter()
+                .all(|it| it.starts_with(crate::library::READS_HOST))
     }
 
     /// The name under which an earlier release has recorded this turn of a loop, if that is another.

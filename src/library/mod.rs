@@ -39,7 +39,10 @@ pub use contents::{ModuleEntry, list_module};
 pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
 pub use error::FilterError;
 pub(crate) use error::show_line;
-pub(crate) use host::{Difference, Excuse, HostState, Watch};
+pub(crate) use host::{
+    BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostState, READS_HOST, RestartedUnit, UNITS_PROGRAM,
+    Watch,
+};
 pub use json::JSON_PROGRAM;
 pub(crate) use lock::QUICK_CLAIM;
 pub use lock::{LOCK_MARK, LOCK_PROGRAM, lock_file};

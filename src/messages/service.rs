@@ -20,6 +20,14 @@ messages! {
     no_member_up() = "no member is running on any of these hosts";
     changing_state() = "starting or stopping";
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
+    unit_ended(service, node) = "{service} is not running on {node}, although this run started it";
+    unit_unseen(service, node) = "cannot confirm that {service} has stayed up, because {node} does not answer";
+    still_watching(service, node, time) = "watching {service} on {node} for {time} more, in case it crashes";
+    reboot_blocked(node, programs) = "a reboot of {node} is blocked by {programs}";
+    see_inhibitors(node) = "see `systemd-inhibit --list` on {node}; to reboot anyway, pass --override inhibited=WHY";
+    inhibitors_unread(node) = "cannot read which programs block a reboot of {node}";
+    boot_starts(units) = "stopped now, but the reboot will start: {units}";
+    host_differs(node, differences) = "{node} is not as it was before: {differences}";
     read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
     status_may_not_tell() = "if its status command ends with 0 for a stopped service too, say in `after stop` how to tell";

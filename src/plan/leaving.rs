@@ -16,6 +16,7 @@ use crate::check::{Effect, ServiceDefinition, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{describe, describe_nodes};
 use crate::inventory::NodeSet;
+use crate::inventory::Revision;
 use crate::syntax::{
     Arguments, CommandCall, CompareOperator, Expression, ServiceAction, Statement, Variable, VerbCall,
 };
@@ -128,7 +129,9 @@ impl Builder<'_> {
             };
             rest.iter().any(|it| match &it.node {
                 Statement::Finally(body) => body.iter().any(starts) && !has_own_steps(word),
-                Statement::Reboot(arguments) => !self.is_older_run() && arguments.take_out() != Some(false),
+                Statement::Reboot(arguments) => {
+                    !self.lacks_take_outs() && arguments.take_out() != Some(false)
+                }
                 _ => starts(it),
             })
         };
@@ -153,8 +156,8 @@ impl Builder<'_> {
         self.around(leaving, at, |it| it.steps(module, rest))
     }
 
-    fn is_older_run(&self) -> bool {
-        self.inventory.installation.is_older_run
+    fn lacks_take_outs(&self) -> bool {
+        self.inventory.installation.predates(Revision::AllTakeOuts)
     }
 
     fn service_by_key(&self, key: &str) -> Option<&Arc<ServiceDefinition>> {
@@ -177,7 +180,7 @@ impl Builder<'_> {
                     })
                     .collect()
             }
-            Statement::Command(call) if !self.is_older_run() => {
+            Statement::Command(call) if !self.lacks_take_outs() => {
                 let impact = self.program.impact_of(call, self.arguments);
                 if impact.is_empty() {
                     return Vec::new();
@@ -305,9 +308,9 @@ impl Builder<'_> {
         if impact.is_empty() || !call.wants_take_out() {
             return None;
         }
-        let is_whole_host = impact.reboots && !self.is_older_run();
+        let is_whole_host = impact.reboots && !self.lacks_take_outs();
         let comes_back = |service: &&Arc<ServiceDefinition>| match impact.written_effect(service) {
-            effect if self.is_older_run() => effect == Some(Effect::Interrupt) && service.budget.is_some(),
+            effect if self.lacks_take_outs() => effect == Some(Effect::Interrupt) && service.budget.is_some(),
             effect => is_whole_host || matches!(effect, Some(Effect::Interrupt | Effect::Restart)),
         };
         let services = Vec::from_iter(
@@ -345,7 +348,7 @@ impl Builder<'_> {
             let key = format!("{module}.{name}");
             // A module that a group's name has suggested is a guess, and must not change anything. Up to 0.3 a standard
             // module also stayed out unless `[systems]` listed it.
-            let stays_out = match inventory.installation.is_older_run {
+            let stays_out = match inventory.installation.predates(Revision::AllTakeOuts) {
                 true => {
                     program.loads_standard(module) && !inventory.installation.systems.contains_key(module)
                 }
@@ -420,7 +423,10 @@ impl Builder<'_> {
                     || program.service_verb(it, ON_LEAVE).is_some())
         });
         lost.extend(early.cloned());
-        lost.retain(|it| it.budget.is_some() || (it.is_guarded() && !inventory.installation.is_older_run));
+        lost.retain(|it| {
+            it.budget.is_some()
+                || (it.is_guarded() && !inventory.installation.predates(Revision::AllTakeOuts))
+        });
         lost.sort_by_key(|it| service_key(it));
         lost.dedup_by_key(|it| service_key(it));
         let keeper = |left: &HostVerb| {

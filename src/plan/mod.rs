@@ -27,7 +27,7 @@ pub(crate) use identity::{Edit, StepNames};
 pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
 pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
-pub(crate) use service_target::STATUS_GRACE;
+pub(crate) use service_target::{INHIBITOR_PATIENCE, STATUS_GRACE};
 pub use service_target::{ServiceTarget, service_key};
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
 pub(crate) use step::{REBOOT_EVERY, steps_within};

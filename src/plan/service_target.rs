@@ -11,6 +11,9 @@ use crate::value::Value;
 /// How long a service without `after start` or `after stop` may take to report its new state.
 pub(crate) const STATUS_GRACE: Duration = Duration::from_secs(120);
 
+/// How long a reboot waits for programs that block a shutdown, unless `--timeout` says.
+pub(crate) const INHIBITOR_PATIENCE: Duration = Duration::from_secs(5 * 60);
+
 /// A service that a statement names, and which of its instances.
 #[derive(Debug, Clone)]
 pub struct ServiceTarget {
@@ -33,14 +36,17 @@ pub fn service_key(service: &ServiceDefinition) -> String {
 }
 
 impl super::step::Plan {
-    /// Whether a service is checked for a crash loop after its start. Only real hosts count restarts.
+    /// Whether a service is watched after its start. A simulated host has only what modules model.
     pub(crate) fn watches_for_crashes(&self, service: &ServiceDefinition) -> bool {
-        !self.inventory.is_simulated
-            && self
-                .program
-                .settings
-                .unit(&service.module, &service.name)
-                .is_some()
+        !self.inventory.is_simulated && (self.declares_unit(service) || service.has_unit())
+    }
+
+    /// Whether a module says that the service is a daemon. Any other unit may be a job.
+    pub(crate) fn declares_unit(&self, service: &ServiceDefinition) -> bool {
+        self.program
+            .settings
+            .unit(&service.module, &service.name)
+            .is_some()
     }
 
     /// Whether only the service's status can show that a start has worked. On a simulated host it always has.

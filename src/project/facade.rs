@@ -11,6 +11,7 @@ use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
 use crate::expand::{ExpandError, Expansion, ScriptFile, expand_plan, expand_plan_to_files};
 use crate::inventory::Inventory;
+use crate::inventory::Revision;
 use crate::journal::RunFailure;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
@@ -92,13 +93,10 @@ impl Project {
         Project::new(choice)?.with_journaled(texts, path)
     }
 
-    /// A project without a script, to resume a run; see `Opening::has_all_take_outs`.
-    pub(crate) fn for_run(
-        choice: &InventoryChoice,
-        has_all_take_outs: bool,
-    ) -> Result<Project, ProjectError> {
+    /// A project without a script, to resume a run.
+    pub(crate) fn for_run(choice: &InventoryChoice, revision: Revision) -> Result<Project, ProjectError> {
         let mut project = Project::new(choice)?;
-        Arc::make_mut(&mut project.inventory).installation.is_older_run = !has_all_take_outs;
+        Arc::make_mut(&mut project.inventory).installation.revision = revision;
         Ok(project)
     }
 

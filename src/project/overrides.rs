@@ -16,6 +16,7 @@ const RUN_FINDINGS: &[&str] = &[
     OWN_MACHINE,
     crate::run::CRASH_LOOP,
     crate::run::HOST_DIFFERS,
+    crate::run::INHIBITED,
     crate::run::TAKEN_OUT,
     crate::run::STATE_DIFFERS,
     crate::run::LEADER_DONE,

@@ -163,7 +163,8 @@ fn look(
     let lagging = {
         let state = executor.state.borrow();
         state
-            .tokens
+            .gate
+            .tokens()
             .masks_of(|service, node| state.stopped.has_all_of(service, node))
     };
     // Guards do not believe what is shown of a node that has lost one of several members; whoever looks wants to see it.

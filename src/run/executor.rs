@@ -8,13 +8,13 @@ use futures_util::future::LocalBoxFuture;
 use tokio::sync::Mutex;
 
 use super::RunOptions;
-use super::cleanup::{Cleanup, Cleanups, Due, ErrandState};
+use super::cleanup::{Cleanups, Due, ErrandState};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::gate::Gate;
 use super::reading::Reading;
-use super::recovery::Recovery;
+use super::recovery::{Recovery, RecoveryState};
 use super::resume::Resume;
 use super::resume::opening_guards::OpeningGuards;
 use super::resume::resumed::Reconciler;
@@ -28,7 +28,7 @@ use super::step_observer::StepObserver;
 use crate::check::Origin;
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame, Memo};
-use crate::inventory::{NodeName, NodeSet};
+use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::messages;
 use crate::plan::resolve::Scope;
@@ -61,15 +61,9 @@ pub(super) struct Executor<'w> {
     pub unguarded: RefCell<Vec<String>>,
     pub began: Duration,
     pub pace: Pace,
-    /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
-    pub given_up: RefCell<NodeSet>,
     /// The probe warnings already shown, by step and topic, so that none is repeated.
     pub noted: RefCell<BTreeSet<(Span, String)>>,
-    /// Where `within` has ended a step.
-    pub timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
-    /// The returns of failed take-outs, which wait until the files of their hosts are restored.
-    pub late_returns: RefCell<Vec<Cleanup>>,
-    pub late_pools: RefCell<Vec<(ExecutionContext, Vec<crate::plan::ServiceTarget>)>>,
+    pub to_recover: RecoveryState,
     /// What facts have come to before.
     pub memo: Rc<Memo>,
     pub reading: Reading,
@@ -105,11 +99,8 @@ impl<'w> Executor<'w> {
             unguarded: RefCell::default(),
             began: io.clock.now(),
             pace: Pace::new(options.stop_requested.parking.borrow().time_left()),
-            given_up: RefCell::default(),
             noted: RefCell::default(),
-            timed_out: RefCell::default(),
-            late_returns: RefCell::default(),
-            late_pools: RefCell::default(),
+            to_recover: RecoveryState::default(),
             memo: options.memo.clone().unwrap_or_default(),
             reading: Reading::default(),
             errand: ErrandState::default(),
@@ -165,9 +156,12 @@ impl Executor<'_> {
         Box::pin(self.adopt_unmatched_stops(&context)).await;
         Box::pin(self.recovery().bring_back(&context, &outcome)).await;
         Box::pin(self.opening_guards().note_false_guards(&outcome)).await;
-        let value = self.services().ask_left_stopped(&context, outcome).await?;
-        self.gate().check_for_crashes(&context).await?;
-        Ok(value)
+        let outcome = self.services().ask_left_stopped(&context, outcome).await;
+        if !matches!(outcome, Err(Interrupt::RunFailure(_))) {
+            context.path = StepPath::default();
+            Box::pin(self.gate().watch().look_last(&context)).await?;
+        }
+        outcome
     }
 
     pub(super) fn record(&self, mut what: EventKind) {

@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
-use super::gate::crash_watch::CrashWatch;
 use crate::check::{Effect, Impact};
 use crate::inventory::NodeName;
 use crate::library::UnitState;
@@ -38,13 +37,13 @@ impl Executor<'_> {
                 .to_mut()
                 .include(program.impact_of_text(call, text.as_str()));
         }
-        let watch = CrashWatch(self);
+        let watch = self.gate().watch();
         let is_watched = call.acts && watch.applies() && !context.is_hook && context.outage.is_none();
         let ended = is_watched.then(text).and_then(Result::ok);
         let ended = ended.map(|text| program.ended_by(call, text.as_str()));
-        let ended = ended.unwrap_or_default();
-        if !ended.restarted.is_empty() {
-            Box::pin(watch.check(context)).await?;
+        let mut change = None;
+        if let Some(ended) = ended {
+            change = Some(Box::pin(watch.before_command(context, ended)).await?);
         }
         // After a command that cuts its connection, the runbook itself waits for the host.
         let comparison = Comparison::of(self, context)
@@ -53,15 +52,19 @@ impl Executor<'_> {
             Box::pin(comparison.begin()).await?;
         }
         let checks = (!impact.is_empty()).then(|| self.unless_replayed(context, "its guards"));
-        let value = match (checks.flatten(), context.node()) {
+        let outcome = match (checks.flatten(), context.node()) {
             (Some(checks), Some(node)) => {
                 Box::pin(self.pass_gate(context, &checks, node, (step, call), &impact)).await
             }
             _ => self.command(context, step, call).await,
-        }?;
-        if let Some(node) = context.node() {
-            watch.note_command(node, &ended);
+        };
+        if let Some(change) = change {
+            watch.after_command(context, change, outcome.is_err());
         }
+        if call.may_disconnect && !impact.reboots {
+            watch.allow_silence();
+        }
+        let value = outcome?;
         if let Some(comparison) = comparison {
             Box::pin(comparison.end()).await?;
         }
@@ -112,6 +115,7 @@ impl Executor<'_> {
             .gate()
             .at_risk(checks, node, with(|it| it != Effect::Start))
             .await?;
+        let was_away = Vec::from_iter(going.iter().filter(|it| self.gate().tokens_of(it).contains(node)));
         self.gate().guard_before_command(checks, node, &going).await?;
         let is_going = |one: &ServiceTarget| going.iter().any(|it| it.is_same_service(one));
         let stopping = Vec::from_iter(with(|it| it == Effect::Stop).into_iter().filter(is_going));
@@ -144,23 +148,26 @@ impl Executor<'_> {
             // The node may not answer yet, and `after start` waits for it.
             true => {
                 for one in interrupted.iter().filter(|one| !context.is_losing(one, node)) {
-                    self.gate().after_start(checks, one).await?;
+                    self.gate().confirm_back(checks, one).await?;
                 }
             }
         }
-        for one in with(|it| it == Effect::Unsure)
-            .iter()
-            .filter(|one| is_going(one) && !context.is_losing(one, node))
-        {
-            self.gate().return_token(node, one);
+        for one in with(|it| it == Effect::Unsure).iter().filter(|one| {
+            is_going(one)
+                && !context.is_losing(one, node)
+                && !was_away.iter().any(|it| it.is_same_service(one))
+        }) {
+            self.gate().withdraw(node, one);
         }
         for one in &stopping {
             self.follow_stop(checks, node, one).await?;
         }
         for one in self.gate().in_start_order(with(Effect::starts)) {
-            let is_restart = is_going(&one)
-                || (impact.effect(&one.service) == Some(Effect::Restart)
-                    && !self.gate().tokens_of(&one).contains(node));
+            // What the run has stopped may come back one instance at a time, and the end of the run checks it.
+            let is_owed = self.gate().tokens_of(&one).contains(node)
+                && (self.state.borrow().stopped.has_any_of(&one, node) || self.follows_older_run(context));
+            let is_restart =
+                is_going(&one) || (impact.effect(&one.service) == Some(Effect::Restart) && !is_owed);
             self.follow_start(checks, node, &one, is_restart, call.may_disconnect)
                 .await?;
         }

@@ -54,9 +54,8 @@ impl Services<'_, '_> {
             self.hook(&context.awaiting_stop(), target, "stop", &hooks.after_stop)
                 .await?;
         }
-        let mut state = self.run.state.borrow_mut();
-        let has_held = !state.gave_up_waiting.remove(node);
-        state.tokens.set_noticed(&target.key(), node, has_held);
+        let has_held = !self.run.state.borrow_mut().gave_up_waiting.remove(node);
+        self.run.gate().note_noticed(node, target, has_held);
         Ok(())
     }
 

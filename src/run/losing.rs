@@ -7,7 +7,7 @@ use super::errand::HostErrand;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
-use super::gate::crash_watch::CrashWatch;
+use super::gate::inhibitors::await_inhibitors;
 use super::progress::Progress;
 use crate::check::conventions::ON_LEAVE_ALERTS;
 use crate::evaluate::{Ask, Reply};
@@ -145,12 +145,13 @@ impl Executor<'_> {
         limit: Duration,
     ) -> StepOutcome {
         let node = self.current_node(context)?.clone();
+        // The wait comes first, so that the guards are fresh.
+        Box::pin(await_inhibitors(self, step)).await?;
         let roles = self
             .gate()
             .without_idle_guards(context, &node, self.roles_of(&node))
             .await?;
         let inner = self.gate().enter_losing(context, &node, &roles).await?;
-        CrashWatch(self).forget(&node);
         let comparison = Comparison::of(self, step);
         if let Some(comparison) = &comparison {
             Box::pin(comparison.begin()).await?;
@@ -195,6 +196,7 @@ impl Executor<'_> {
         progress.end(true);
         self.state.borrow_mut().epoch += 1;
         self.services().note_reboot(&node, true);
+        self.gate().watch().note_boot(&node);
         if let Some(comparison) = &comparison {
             Box::pin(comparison.after_reboot()).await?;
         }

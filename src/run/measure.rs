@@ -13,6 +13,7 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{
     Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
 };
+use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
@@ -121,7 +122,7 @@ impl Executor<'_> {
         let state = self.state.borrow();
         Round {
             groups: state.groups.clone(),
-            masks: [state.tokens.masks(&context.bodies), absent].concat(),
+            masks: [state.gate.tokens().masks(&context.bodies), absent].concat(),
             replies,
         }
     }
@@ -220,7 +221,7 @@ impl Executor<'_> {
         if let [ask] = &asks[..] {
             return vec![(ask.clone(), self.answer(context, ask, may_share).await)];
         }
-        if !self.plan.inventory.installation.is_older_run {
+        if !self.plan.inventory.installation.predates(Revision::AllTakeOuts) {
             let mut known = foldhash::HashSet::default();
             asks.retain(|ask| known.insert(ask.clone()));
         }

@@ -63,6 +63,7 @@ pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey
 pub use evaluation_cache::EvaluationCache;
 pub(crate) use gate::comparison::HOST_DIFFERS;
 pub(crate) use gate::crash_watch::CRASH_LOOP;
+pub(crate) use gate::inhibitors::INHIBITED;
 pub(crate) use gate::overrides::TAKEN_OUT;
 pub(crate) use gate::overrides::{Overrides, budget_name};
 pub(crate) use inspector::{Inspector, MemberLog, SystemStatus};

@@ -112,10 +112,10 @@ impl Executor<'_> {
                     place: context.place(),
                     text: messages::taken_down_by_command(&one.name()),
                 });
-                self.gate().take_token(context, node, one);
+                self.gate().count_as_down(context, node, one);
             }
             if is_launched && starting.is_some() {
-                self.gate().take_token(context, node, one);
+                self.gate().count_as_down(context, node, one);
             }
             if has_ended && !is_launched {
                 self.services()

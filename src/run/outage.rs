@@ -30,7 +30,9 @@ impl Executor<'_> {
             rehearsed_as: None,
             path: context.path.clone(),
         };
+        self.gate().watch().check(context).await?;
         self.question(context, question).await?;
+        self.gate().watch().forget_all();
         let place = context.place();
         self.record(EventKind::Outage {
             place: place.clone(),

@@ -3,6 +3,7 @@
 //! After a failure, its files are restored first, then the services that read them are started, and only then does it wait
 //! for its pools. After a closed terminal, SIGTERM or `within`, the run starts what it has stopped.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use super::act::{Act, CompletionCheck};
@@ -11,13 +12,27 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::state::RestartAfterCopy;
 use crate::check::Origin;
+use crate::diagnostic::Span;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
+use crate::inventory::NodeSet;
+use crate::inventory::Revision;
 use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace};
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::shell::start_instead_of_restart;
 use crate::value::CommandLine;
+
+#[derive(Default)]
+pub(super) struct RecoveryState {
+    /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
+    given_up: RefCell<NodeSet>,
+    /// Where `within` has ended a step.
+    timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
+    /// The returns of failed take-outs, which wait until the files of their hosts are restored.
+    late_returns: RefCell<Vec<Cleanup>>,
+    late_pools: RefCell<Vec<(ExecutionContext, Vec<ServiceTarget>)>>,
+}
 
 /// Repairs what a failure or an interruption has left half done.
 #[derive(Clone, Copy)]
@@ -49,14 +64,22 @@ impl Recovery<'_, '_> {
         }
         let is_outside = |place: &StepPlace| returns.borrow().iter().all(|it| it.place != *place);
         if has_failed(&outcome) && !context.is_caught && self.owed_restores(node).iter().any(is_outside) {
-            self.run.late_returns.borrow_mut().extend(returns.into_inner());
-            self.run.late_pools.borrow_mut().push((context.clone(), pools));
+            self.run
+                .to_recover
+                .late_returns
+                .borrow_mut()
+                .extend(returns.into_inner());
+            self.run
+                .to_recover
+                .late_pools
+                .borrow_mut()
+                .push((context.clone(), pools));
             return outcome;
         }
         let outcome = self.run.clean_up(outcome, returns).await;
         if !has_failed(&outcome) {
             for pool in pools.iter().filter(|_| !self.run.is_dry_run()) {
-                self.run.gate().after_start(context, pool).await?;
+                self.run.gate().confirm_back(context, pool).await?;
             }
         } else if !is_unwell {
             self.run.gate().count_as_back(context, &pools).await;
@@ -66,7 +89,13 @@ impl Recovery<'_, '_> {
 
     /// The `undo` blocks of `copy` that have yet to run on a host.
     fn owed_restores(&self, node: &NodeName) -> Vec<StepPlace> {
-        if self.run.plan.inventory.installation.is_older_run {
+        if self
+            .run
+            .plan
+            .inventory
+            .installation
+            .predates(Revision::AllTakeOuts)
+        {
             return Vec::new();
         }
         let state = self.run.state.borrow();
@@ -91,7 +120,13 @@ impl Recovery<'_, '_> {
                     .iter()
                     .all(|place| cleanups.iter().any(|it| it.place == *place))
         };
-        let due = Vec::from_iter(self.run.late_returns.borrow_mut().extract_if(.., is_due));
+        let due = Vec::from_iter(
+            self.run
+                .to_recover
+                .late_returns
+                .borrow_mut()
+                .extract_if(.., is_due),
+        );
         cleanups.splice(..0, due);
     }
 
@@ -168,7 +203,13 @@ impl Recovery<'_, '_> {
     /// The last step of a host's block: the pools of the returns that have waited.
     pub(in crate::run) async fn count_late_returns(&self, node: &NodeName) {
         let is_here = |it: &mut (ExecutionContext, Vec<ServiceTarget>)| it.0.node() == Some(node);
-        let due = Vec::from_iter(self.run.late_pools.borrow_mut().extract_if(.., is_here));
+        let due = Vec::from_iter(
+            self.run
+                .to_recover
+                .late_pools
+                .borrow_mut()
+                .extract_if(.., is_here),
+        );
         for (context, pools) in due {
             self.run.gate().count_as_back(&context, &pools).await;
         }
@@ -177,6 +218,7 @@ impl Recovery<'_, '_> {
     /// Remembers that `within` has caused a failure.
     pub(super) fn out_of_time(&self, context: &ExecutionContext, message: impl Into<String>) -> Interrupt {
         self.run
+            .to_recover
             .timed_out
             .borrow_mut()
             .push((context.span, context.node().cloned()));
@@ -190,7 +232,7 @@ impl Recovery<'_, '_> {
                 self.run.options.stop_requested.is_unattended()
             }
             RunFailureKind::Failed => {
-                let timed_out = self.run.timed_out.borrow();
+                let timed_out = self.run.to_recover.timed_out.borrow();
                 timed_out
                     .iter()
                     .any(|(at, node)| *at == failure.at && (node.is_none() || *node == failure.node))
@@ -207,9 +249,7 @@ impl Recovery<'_, '_> {
             return;
         }
         let mut stopped = self.run.state.borrow().stopped.in_order();
-        stopped.retain(|it| {
-            it.is_sure && !it.is_meant && !it.is_in_outage && !self.run.given_up.borrow().contains(&it.node)
-        });
+        stopped.retain(|it| it.is_sure && !it.is_meant && !it.is_in_outage && !self.has_given_up(&it.node));
         for one in stopped.iter().rev() {
             let mut there = context.catching();
             there.path = crate::transport::StepPath::default().bringing_back();
@@ -236,5 +276,13 @@ impl Recovery<'_, '_> {
                 });
             }
         }
+    }
+
+    pub(super) fn give_up(&self, node: &NodeName) {
+        self.run.to_recover.given_up.borrow_mut().insert(node.clone());
+    }
+
+    pub(super) fn has_given_up(&self, node: &NodeName) -> bool {
+        self.run.to_recover.given_up.borrow().contains(node)
     }
 }

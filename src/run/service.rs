@@ -3,6 +3,7 @@ use std::rc::Rc;
 use super::act::{Act, CompletionCheck};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use super::gate::Refusal;
 use crate::check::Need;
 use crate::evaluate::{Context, Frame, Reply};
 use crate::inventory::NodeName;
@@ -242,6 +243,9 @@ impl<'w> Services<'_, 'w> {
     ) -> Result<(), Interrupt> {
         for one in target.one_by_one() {
             let command = self.action_command(context, &one, action).await?;
+            if let Some(node) = context.node() {
+                self.run.gate().watch().forget_units(node, command.as_str());
+            }
             let what = format!("{} {}", action.word(), one.name());
             let mut act = Act::new(what, command);
             act.limit = self.service_limit(&one, context.node());
@@ -268,6 +272,7 @@ impl<'w> Services<'_, 'w> {
         for one in target {
             if self.status(context, node, &one).await? == Some(false) {
                 self.run.reconciler().stop_relying(Some(&one), node);
+                self.run.gate().watch().forget_service(node, &one);
                 self.pass_over(context, &one, "stop", messages::already_stopped());
             } else {
                 running.push(one);
@@ -285,7 +290,7 @@ impl<'w> Services<'_, 'w> {
             if !held.contains(&one.key())
                 && matches!(&stopped, Err(interrupt) if surely_did_not_run(interrupt))
             {
-                self.run.gate().return_token(node, one);
+                self.run.gate().withdraw(node, one);
             }
             stopped?;
             self.record_state(one, node, false);
@@ -396,25 +401,24 @@ impl<'w> Services<'_, 'w> {
         let was_away = self.run.gate().tokens_of(target).contains(node);
         let action = match self.run.gate().take_away(context, node, only_target).await {
             Ok(()) => ServiceAction::Restart,
-            Err(refused) => {
-                let is_refused = matches!(&refused, Interrupt::RunFailure(failure) if failure.kind == RunFailureKind::Refused);
-                // A service that is already stopped, for example by an interrupted restart, may be started although
-                // the stop is refused.
-                // So may one in a crash loop; to start a unit that is still starting does no harm.
-                if !is_refused
-                    || !matches!(
-                        self.unit_state(context, node, target).await?,
-                        UnitState::Stopped | UnitState::Changing
-                    )
-                {
-                    return Err(refused);
+            // A service that is already stopped, for example by an interrupted restart, may be started although the stop is
+            // refused. So may one in a crash loop; to start a unit that is still starting does no harm.
+            Err(Refusal::Service(Interrupt::RunFailure(failure)))
+                if failure.kind == RunFailureKind::Refused =>
+            {
+                match self.unit_state(context, node, target).await? {
+                    UnitState::Stopped | UnitState::Changing => ServiceAction::Start,
+                    _ => return Err(Interrupt::RunFailure(failure)),
                 }
-                ServiceAction::Start
             }
+            Err(refusal) => return Err(refusal.into()),
         };
         let sent = self.send_service_command(context, target, action).await;
         if !was_away && matches!(&sent, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Parked) {
-            self.run.gate().return_token(node, target);
+            self.run.gate().withdraw(node, target);
+        }
+        if sent.as_ref().is_err_and(|it| !surely_did_not_run(it)) && (has_run || checks.is_none()) {
+            self.run.gate().watch().add_failed_service(context, target).await;
         }
         sent?;
         drop(section);

@@ -86,7 +86,7 @@ impl SessionState {
     /// The tokens that are held: the service, by `module.name`, and the member.
     pub fn tokens(&self) -> Vec<(String, NodeName)> {
         let state = self.state.borrow();
-        let tokens = state.tokens.all();
+        let tokens = state.gate.tokens().all();
         tokens
             .map(|(service, node)| (service.to_owned(), node.clone()))
             .collect()

@@ -1,18 +1,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use std::time::Duration;
 
 use foldhash::HashMap;
 
 use super::cleanup::Owed;
 use super::execution_context::BodyId;
-use super::gate::tokens::Tokens;
+use super::gate::GateState;
 use super::resume::state_comparison::OpeningGuard;
 use super::stopped::Stopped;
 use crate::evaluate::Groups;
 use crate::inventory::NodeName;
 use crate::journal::{RunFailure, StepPlace};
-use crate::library::HostState;
 use crate::plan::ServiceTarget;
 use crate::transport::StepPath;
 use crate::value::{CommandLine, Secret, Value};
@@ -20,15 +18,11 @@ use crate::value::{CommandLine, Secret, Value};
 /// What a run remembers besides its events. The step cache copies it often, so its large parts are shared.
 #[derive(Debug, Clone, Default)]
 pub(super) struct State {
-    /// The units that this run has started, and has yet to check for a crash loop.
-    pub started: Vec<(crate::plan::ServiceTarget, NodeName)>,
-    /// The same for the units that it knows only by their names.
-    pub watched: BTreeMap<NodeName, WatchedUnits>,
     /// Commands, as they are written, that have taken a service down, each with the key of that service.
     pub disruptive: Rc<BTreeSet<(String, String)>>,
     /// Who is in which group now.
     pub groups: Rc<Groups>,
-    pub tokens: Tokens,
+    pub gate: GateState,
     pub windows: super::overlap::Windows,
     /// The number of the next body.
     pub next_body: BodyId,
@@ -65,34 +59,7 @@ pub(super) struct State {
     pub undos_left: Vec<Rc<Owed>>,
     /// The `undo` and `finally` blocks that have failed, each with its path.
     pub failed_cleanups: Vec<(StepPath, RunFailure)>,
-    /// The hosts that have yet to pass their comparison.
-    pub baselines: BTreeMap<NodeName, Baseline>,
-    /// The commands that have disabled or enabled units. What a runbook has disabled must stay down after a later reboot.
-    pub enablings: Rc<BTreeMap<NodeName, Vec<CommandLine>>>,
     pub restarts_after_copy: Vec<Rc<RestartAfterCopy>>,
-}
-
-/// A host before the work on it, and what has happened there since.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Baseline {
-    /// `None` if the host did not answer.
-    pub state: Option<Rc<HostState>>,
-    pub as_root: bool,
-    /// The runbook's changes, which may have ended services on purpose.
-    pub commands: Vec<CommandLine>,
-    /// Whether the run has logged in since the last change, as it does after a reboot.
-    pub has_new_login: bool,
-    pub is_unwell: bool,
-}
-
-/// The units of a host that the work has restarted.
-#[derive(Debug, Clone, Default)]
-pub(super) struct WatchedUnits {
-    /// How often each had crashed by then.
-    pub crashes: BTreeMap<String, u64>,
-    pub until: Duration,
-    /// The last look holds until then.
-    pub fresh_until: Duration,
 }
 
 /// A restart that an `undo` of a `copy` must follow with a start.
@@ -106,23 +73,6 @@ pub(super) struct RestartAfterCopy {
 }
 
 impl State {
-    /// Remembers a change for the comparison. `is_upgrade`: it is one of `packages`, which ends nothing on purpose.
-    pub fn note_change(&mut self, node: &NodeName, command: &CommandLine, is_upgrade: bool) {
-        let mut words = command.as_str().split_whitespace();
-        if !is_upgrade && words.any(|it| ["disable", "enable", "mask"].contains(&it)) {
-            Rc::make_mut(&mut self.enablings)
-                .entry(node.clone())
-                .or_default()
-                .push(command.clone());
-        }
-        if let Some(baseline) = self.baselines.get_mut(node) {
-            baseline.has_new_login = false;
-            if !is_upgrade && command.as_str() != "reboot" {
-                baseline.commands.push(command.clone());
-            }
-        }
-    }
-
     /// Whether a service was seen to run, however long ago.
     pub fn last_seen(&self, service: &str, node: &NodeName) -> Option<bool> {
         self.running

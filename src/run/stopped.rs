@@ -82,6 +82,17 @@ impl Stopped {
             .any(|one| one.node == *node && !one.is_meant && one.target.is_same_service(target))
     }
 
+    /// The same, but not after a command that has failed, or a reboot.
+    pub fn surely_has_any_of(&self, target: &ServiceTarget, node: &NodeName) -> bool {
+        let mut here = self.all.values().filter(|one| one.node == *node);
+        here.any(|one| one.is_sure && !one.is_meant && one.target.is_same_service(target))
+    }
+
+    /// Whether this run has found a service stopped, and has started it.
+    pub fn was_found(&self, target: &ServiceTarget, node: &NodeName) -> bool {
+        self.found.contains(&(node.clone(), target.full_key()))
+    }
+
     /// Whether this run has stopped exactly this service, or one of these instances.
     pub fn has(&self, target: &ServiceTarget, node: &NodeName) -> bool {
         let mut instances = target.one_by_one().into_iter();
@@ -172,6 +183,7 @@ impl Services<'_, '_> {
             self.run
                 .state
                 .borrow_mut()
+                .gate
                 .note_change(node, &act.command, is_upgrade);
             self.run.recovery().note_restart(context, act);
         }

@@ -127,12 +127,12 @@ impl Executor<'_> {
     fn roles_in(&self, group: &str) -> Vec<ServiceTarget> {
         let services = self.plan.program.all_services().into_iter();
         services
-            .filter(|service| service.group == group && service.budget.is_some())
+            .filter(|service| service.group == group && service.is_guarded())
             .map(|service| ServiceTarget::whole(service.clone()))
             .collect()
     }
 
-    /// Leaving takes a token first; one that joins counts at once, and is down until it is seen up.
+    /// Leaving passes the gate first; one that joins counts at once, and is down until it is seen up.
     async fn before_membership(
         &self,
         context: &ExecutionContext,
@@ -154,11 +154,16 @@ impl Executor<'_> {
         }
         let roles = self.roles_in(&membership.group);
         let section = self.gate().enter_section(context, &roles).await;
-        for role in roles {
-            if !membership.joins && !context.is_losing(&role, host) {
-                self.gate().ask_budget(&there, host, &role).await?;
+        // Up to 0.4, `leaves` asked only the budgets.
+        if membership.joins || self.follows_older_run(context) {
+            for role in roles.iter().filter(|it| it.service.budget.is_some()) {
+                if !membership.joins && !context.is_losing(role, host) {
+                    self.gate().ask_budget(&there, host, role).await?;
+                }
+                self.gate().count_as_down(&there, host, role);
             }
-            self.gate().take_token(&there, host, &role);
+        } else if !roles.is_empty() {
+            self.gate().take_away(&there, host, &roles).await?;
         }
         drop(section);
         Ok(())
@@ -179,10 +184,11 @@ impl Executor<'_> {
             if membership.joins && !self.is_dry_run() {
                 // Starting it inside the verb may have given the token back already.
                 if self.gate().tokens_of(&role).contains(host) {
-                    self.gate().after_start(&there, &role).await?;
+                    self.gate().confirm_back(&there, &role).await?;
                 }
             } else {
-                self.gate().return_token(host, &role);
+                self.gate().withdraw(host, &role);
+                self.gate().watch().forget_service(host, &role);
             }
         }
         Ok(())

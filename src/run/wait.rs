@@ -13,6 +13,7 @@ use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
 use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
+use crate::inventory::Revision;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{Step, StepKind, describe_test};
@@ -157,7 +158,7 @@ impl Executor<'_> {
                     if let Truth::Unknown(_) = verdict.truth {
                         reason = messages::while_is_unknown(&reason, &verdict.reason);
                         // The journal of an earlier version has no further looks.
-                        if !self.plan.inventory.installation.is_older_run {
+                        if !self.plan.inventory.installation.predates(Revision::AllTakeOuts) {
                             window = Holding::default();
                         }
                     }
@@ -224,7 +225,8 @@ impl Executor<'_> {
     async fn waits_ahead(&self, context: &ExecutionContext, every: Option<Duration>) -> Vec<Ahead> {
         let mut ahead = Vec::new();
         // The journal of an earlier version lacks their probes.
-        if self.plan.inventory.installation.is_older_run || self.options.stop_requested.is_like_a_script.get()
+        if self.plan.inventory.installation.predates(Revision::AllTakeOuts)
+            || self.options.stop_requested.is_like_a_script.get()
         {
             return ahead;
         }

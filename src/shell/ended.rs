@@ -3,14 +3,20 @@
 use super::services::Killed;
 use super::{CommandText, killed, managed, operands, own_name, read_command};
 
-/// Units, containers, processes, mounts and addresses. A later start takes a name off again.
+const UNIT_TYPES: &str = ".service .socket .timer .path .target .mount .automount .swap .slice .scope";
+
+/// Units, containers, processes, mounts, links, addresses and routes. A later start takes a name off again.
 #[derive(Debug, Default)]
 pub(crate) struct Ended {
     names: Vec<String>,
     processes: Vec<Killed>,
     started: Vec<String>,
-    /// The units that systemd was told to restart, and that have not been ended since.
-    pub restarted: Vec<String>,
+    /// The units that systemd was told to start or restart, and that have not been ended since.
+    pub launched: Vec<String>,
+    /// The units that it was told to stop or restart, also as patterns.
+    pub interrupted: Vec<String>,
+    /// Whether a package was removed. Nothing tells which units that had.
+    pub has_removals: bool,
     /// Whether a container or a process is among them. No unit tells which ports those had.
     pub has_unknown_ports: bool,
 }
@@ -30,6 +36,7 @@ impl Ended {
                     if matches!(words, [program, .., "-a" | "--all"] if own_name(program) == "mount") {
                         ended.names.retain(|it| !it.starts_with('/'));
                     }
+                    ended.has_removals |= removes_packages(words);
                     let Some((is_start, names)) = changed_by(words) else {
                         return;
                     };
@@ -39,19 +46,9 @@ impl Ended {
                         names.push(String::new());
                     }
                     ended
-                        .restarted
+                        .launched
                         .retain(|it| is_start || !names.iter().any(|name| name == bare(it)));
-                    if ["systemctl", "service"].contains(&own_name(words[0])) && words.contains(&"restart") {
-                        // The name of a unit that is only known later, or a pattern, has no one answer.
-                        let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_.@:".contains(it);
-                        let units = names
-                            .iter()
-                            .filter(|it| !it.is_empty() && it.chars().all(is_plain));
-                        ended.restarted.extend(units.map(|it| match it.contains('.') {
-                            true => it.clone(),
-                            false => format!("{it}.service"),
-                        }));
-                    }
+                    ended.note_units(words);
                     for list in [&mut ended.names, &mut ended.started, &mut containers] {
                         list.retain(|it| !names.contains(it));
                     }
@@ -74,6 +71,39 @@ impl Ended {
         let is_left = |it: &Killed| !ended.started.iter().any(|name| it.names(name));
         ended.has_unknown_ports = !containers.is_empty() || ended.processes.iter().any(is_left);
         ended
+    }
+
+    fn note_units(&mut self, words: &[&str]) {
+        let is_systemd = ["systemctl", "service"].contains(&own_name(words[0])) && !words.contains(&"--user");
+        let Some((action, names)) = managed(words).filter(|_| is_systemd) else {
+            return;
+        };
+        for name in names {
+            let has_type = UNIT_TYPES.split(' ').any(|it| name.ends_with(it));
+            let unit = if has_type {
+                name.to_owned()
+            } else {
+                format!("{name}.service")
+            };
+            if action != "start" {
+                self.interrupted.push(unit.clone());
+            }
+            // The name of a unit that is only known later, or a pattern, has no one answer.
+            let is_plain = |it: char| it.is_ascii_alphanumeric() || "-_.@:".contains(it);
+            if action != "stop" && !name.is_empty() && name.chars().all(is_plain) {
+                self.launched.push(unit);
+            }
+        }
+    }
+
+    /// The names that were ended, as patterns. A regular expression for processes counts if it is a plain word.
+    pub fn names(&self) -> impl Iterator<Item = &str> {
+        let processes = self.processes.iter().map(|it| match it {
+            Killed::Named(name) | Killed::Told(name) => name.as_str(),
+            Killed::Fitting(pattern, _) => pattern.as_str(),
+        });
+        let names = self.names.iter().map(String::as_str).chain(processes);
+        names.filter(|name| !name.is_empty() && !self.started.iter().any(|it| it == name))
     }
 
     /// `fits` says whether a name, as a command has written it, means the one in question.
@@ -109,12 +139,44 @@ fn changed_by<'w>(words: &[&'w str]) -> Option<(bool, Vec<&'w str>)> {
         // That shows after the next reboot.
         ("systemctl", ["disable" | "mask", names @ ..]) | ("umount", names) => Some((false, names.to_vec())),
         ("systemctl", ["enable", names @ ..]) | ("mount", names) => Some((true, names.to_vec())),
-        ("ip", [_, "del" | "delete", address, ..]) => Some((false, vec![address])),
+        ("rm", files) if files.iter().any(|it| it.contains("/systemd/")) => Some((
+            false,
+            files.iter().filter_map(|it| it.rsplit('/').next()).collect(),
+        )),
+        ("ip", ["link" | "l", "set", "dev", link, .., "down"] | ["link" | "l", "set", link, .., "down"])
+        | ("ifdown", [link]) => Some((false, vec![link])),
+        ("ip", ["link" | "l", "set", "dev", link, .., "up"] | ["link" | "l", "set", link, .., "up"])
+        | ("ifup", [link]) => Some((true, vec![link])),
+        ("ip", ["rule" | "ru", "del" | "delete", selectors @ ..]) => Some((false, selectors.to_vec())),
+        (
+            "ip",
+            [_, "del" | "delete", "dev" | "blackhole" | "unreachable", name, ..]
+            | [_, "del" | "delete", name, ..]
+            | ["route" | "ro" | "r", "replace" | "change", name, ..],
+        ) => Some((false, vec![name])),
         // A server's own way: `nginx -s quit`.
         (program, [.., "stop" | "quit" | "shutdown"]) => Some((false, vec![program])),
         (program, ["start"]) => Some((true, vec![program])),
         _ => None,
     }
+}
+
+fn removes_packages(words: &[&str]) -> bool {
+    let [program, rest @ ..] = words else { return false };
+    let removals: &[&str] = match own_name(program) {
+        "apt" | "apt-get" | "aptitude" | "dnf" | "yum" | "zypper" | "snap" => &[
+            "remove",
+            "purge",
+            "erase",
+            "autoremove",
+            "autopurge",
+            "rm",
+            "swap",
+        ],
+        "dpkg" | "rpm" => &["-r", "-P", "-e", "--remove", "--purge", "--erase"],
+        _ => &[],
+    };
+    rest.iter().any(|it| removals.contains(it))
 }
 
 /// Whether a command tells systemd to start, restart or reload a unit.
@@ -154,6 +216,13 @@ mod tests {
             ("nginx -s quit", "nginx.service", true),
             ("umount /data\nmount -a", "/data", false),
             ("ip addr del 10.0.0.9/24 dev eth0", "10.0.0.9", true),
+            ("ip route del 10.8.0.0/24 via 10.0.0.1", "10.8.0.0/24", true),
+            ("ip rule del from 10.0.0.7 lookup 3", "10.0.0.7", true),
+            ("ip link del dev st0", "st0", true),
+            ("ip link set st0 down", "st0", true),
+            ("ip link set dev st0 down\nip link set st0 up", "st0", false),
+            ("rm /etc/systemd/system/app.service", "app.service", true),
+            ("rm /var/log/app", "app.service", false),
             ("systemctl stop app\nsystemctl start app", "app.service", false),
             ("pkill app\nservice app start", "app.service", false),
             ("umount /data\nmount /data", "/data", false),

@@ -11,6 +11,7 @@ const SETTLING: &str = "settled by";
 const COMPARING: &str = "compared on resume";
 /// Starts the path of the starts that follow a signal or an expired `within`.
 const BRINGING_BACK: &str = "brought back";
+const WATCHING: &str = "crashes";
 
 /// Which statement of a run something belongs to: the words of the statements that enclose it,
 /// the nodes in hand and the values of the turns, outermost first. It is the same in every run of
@@ -61,6 +62,15 @@ impl StepPath {
     /// The path of the comparison before this step.
     pub(crate) fn comparing(&self) -> StepPath {
         self.child(COMPARING)
+    }
+
+    /// The path of a look at the units that the run has restarted.
+    pub(crate) fn watching(&self) -> StepPath {
+        self.child(WATCHING)
+    }
+
+    pub(crate) fn is_watching(&self) -> bool {
+        self.parts().next_back() == Some(WATCHING)
     }
 
     pub(crate) fn bringing_back(&self) -> StepPath {

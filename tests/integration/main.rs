@@ -68,3 +68,4 @@ mod support;
 mod terminal;
 mod transfers;
 mod typed_commands;
+mod way_back;

@@ -7,6 +7,7 @@ use super::{FlowContext, SafetyAnalysis, State, find};
 use crate::check::Effect;
 use crate::check::settings::risk::{Call, Risk, RiskScope};
 use crate::diagnostic::{Span, Spanned};
+use crate::inventory::Revision;
 use crate::syntax::{Arguments, Expression, ServiceAction, Statement, find_all};
 
 impl SafetyAnalysis<'_, '_> {
@@ -116,7 +117,7 @@ impl SafetyAnalysis<'_, '_> {
     /// `systemd` know no system, and only guess that a check is missing.
     fn is_error(&self, risk: &Risk, at: Span, flow: &FlowContext) -> bool {
         let at_once = flow.rollout.as_ref().is_some_and(|it| it.at_once.count() > 1);
-        !self.inventory.installation.is_older_run
+        !self.inventory.installation.predates(Revision::AllTakeOuts)
             && match (risk.scope, risk.module.as_str()) {
                 (RiskScope::Rolling, "base") => false,
                 (RiskScope::Rolling, "systemd") => at_once,

@@ -70,6 +70,10 @@ impl Expander<'_> {
             let command = self.service_template(&context, &one, template, "status")?;
             self.service_commands
                 .insert(format!("{name}.crashes"), command.text);
+            if self.plan.declares_unit(service) {
+                self.service_commands
+                    .insert(format!("{name}.daemon"), "yes".to_owned());
+            }
         }
         let mut before_stop = context.clone();
         before_stop.scope.stopping = Some(key.clone());

@@ -1,8 +1,7 @@
 //! `run` and `probe`.
 
-use super::lines::{all_of, comment, single};
+use super::lines::{all_of, block, comment, single};
 use super::step::Lines;
-use crate::check::meet;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
@@ -91,10 +90,15 @@ impl Expander<'_> {
         };
         let lines = self.observe_command(context, (step, call), before, run)?;
         let lines = self.guard_command(context, call, &impact, lines)?;
-        Ok(self.watch_units(context, (step, call), lines))
+        let lines = self.watch_units(context, (step, call), lines);
+        // After a command that cuts its connection, the runbook itself waits for the host.
+        if impact.upgrades && !impact.reboots && !call.may_disconnect && step.id.0 < self.plan.step_count {
+            return Ok(self.comparing(context, lines, true));
+        }
+        Ok(lines)
     }
 
-    /// Adds the watch for crashes to the lines of a command; see `run/gate/crash_watch.rs`.
+    /// Adds the watch for crashes to the lines of a command; see `run/gate/crash_watch/`.
     fn watch_units(
         &mut self,
         context: &CodegenContext,
@@ -108,24 +112,51 @@ impl Expander<'_> {
         }
         let (text, variables) = self.marked_text(context, &call.command);
         let ended = plan.program.ended_by(call, &text);
-        let word = |unit: &String| {
+        let word = |unit: &str| {
             let unit = unit.strip_suffix(".service").unwrap_or(unit).to_owned();
             let put_in = |unit: String, name: &String| unit.replace(&mark(name), &format!("${{{name}}}"));
+            let is_plain = unit
+                .chars()
+                .all(|it| it.is_ascii_alphanumeric() || "-_.@:*?".contains(it));
             match variables.iter().fold(unit.clone(), put_in) {
-                word if word == unit => word,
+                word if word == unit || !is_plain => super::word::quoted(&unit),
                 word => format!("\"{word}\""),
             }
         };
-        let restarted = ended.restarted.iter();
-        let restarted = restarted.filter(|it| !plan.inventory.installation.ignores(it));
-        let restarted = Vec::from_iter(restarted.map(word));
-        let stopped = self.restarted_units.iter().filter(|it| ended.has(it, meet));
-        let stopped = stopped.map(|unit| vec![format!("forget_unit {unit}")]);
-        let mut all = Vec::from_iter([lines].into_iter().chain(stopped));
-        if !restarted.is_empty() {
-            all.insert(0, vec!["check_units".to_owned()]);
-            all.push(vec![format!("watch_units {}", restarted.join(" "))]);
-            self.restarted_units.extend(restarted);
+        let words = |units: Vec<&str>| {
+            let units = units
+                .into_iter()
+                .filter(|it| !plan.inventory.installation.ignores(it));
+            Vec::from_iter(units.map(word)).join(" ")
+        };
+        let launched = words(ended.launched.iter().map(String::as_str).collect());
+        let interrupted = words(ended.interrupted.iter().map(String::as_str).collect());
+        let is_unit = |name: &&str| {
+            name.starts_with(|it: char| it.is_ascii_alphanumeric() || it == '@')
+                && !name.contains(['/', '$', ' '])
+        };
+        let gone = words(ended.names().filter(is_unit).collect());
+        let mut all = Vec::new();
+        if !interrupted.is_empty() {
+            all.push(vec!["check_for_crashes".to_owned()]);
+        }
+        if !launched.is_empty() {
+            all.push(vec![format!("note_units {launched}")]);
+        }
+        if !interrupted.is_empty() || !gone.is_empty() {
+            all.push(vec![format!(
+                "forget_units {}",
+                format!("{interrupted} {gone}").trim()
+            )]);
+        }
+        if launched.is_empty() {
+            all.push(lines);
+        } else {
+            self.watches_units = true;
+            all.push(block("{", [lines, vec!["watch_units".to_owned()]].concat(), "}"));
+        }
+        if !gone.is_empty() {
+            all.push(vec![format!("note_ended {gone}")]);
         }
         match all.len() {
             1 => all.remove(0),

@@ -1,4 +1,4 @@
-use super::lines::{all_of, block, grouped, handing_over, scope, scope_without_status};
+use super::lines::{all_of, block, grouped, handing_over, scope, scope_without_status, single};
 use super::service::{Instances, Use, names_of};
 use super::word::Word;
 use crate::check::{Effect, Impact, ServiceDefinition};
@@ -6,7 +6,7 @@ use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::messages;
-use crate::plan::{Step, is_take_out, order_services};
+use crate::plan::{INHIBITOR_PATIENCE, Step, is_take_out, order_services, steps_within};
 use crate::syntax::{Arguments, CommandCall, ServiceAction, Written};
 use crate::value::Type;
 
@@ -70,7 +70,12 @@ impl Expander<'_> {
         let lines = self.steps(context, body, gives)?;
         let program = &self.plan.program;
         if uses.is_empty() {
-            return Ok(handing_over(program, body, grouped(body, lines)));
+            let lines = handing_over(program, body, grouped(body, lines));
+            return Ok(if services.names_whole_host() {
+                self.comparing(context, lines, true)
+            } else {
+                lines
+            });
         }
         let (inner, outer) = match is_take_out(services) {
             true => (&[][..], body),
@@ -81,8 +86,39 @@ impl Expander<'_> {
         }
         let lines = handing_over(program, inner, scope(inner, lines));
         all.extend(self.out_of(context, &uses, lines, |_| "runs_again")?);
-        let lines = handing_over(program, outer, scope_without_status(outer, all_of(all)));
+        let mut lines = all_of(all);
+        // A host is compared before it returns to its pools.
+        let compares = || steps_within(body).any(|it| self.plan.compares_host(&it.kind));
+        if services.names_whole_host() || (is_take_out(services) && compares()) {
+            lines = self.comparing(context, lines, services.names_whole_host());
+        }
+        let lines = handing_over(program, outer, scope_without_status(outer, lines));
         Ok(block("{", lines, "}"))
+    }
+
+    /// Holds the host out during these lines, and compares its units afterwards if anything `reads` them before.
+    pub fn comparing(&mut self, context: &CodegenContext, lines: Vec<String>, reads: bool) -> Vec<String> {
+        if self.plan.inventory.is_simulated || !context.has_node() {
+            return lines;
+        }
+        self.watches_units = true;
+        let ignored = self.plan.inventory.installation.ignored.iter();
+        let patterns: String = ignored.map(|it| format!(" {}", single(it))).collect();
+        let work = if reads {
+            all_of(vec![vec![format!("read_host{patterns}")], lines])
+        } else {
+            lines
+        };
+        block(
+            "{",
+            [
+                vec!["hold_host".to_owned()],
+                work,
+                vec!["release_host".to_owned()],
+            ]
+            .concat(),
+            "}",
+        )
     }
 
     /// What a command does, with the values that are known now.
@@ -262,13 +298,17 @@ impl Expander<'_> {
             vec![format!("wait_for_boot {}", limit.text)],
         ]);
         let (body, mut all) = (block("{", all_of(body), "}"), limit.before);
+        if !self.plan.inventory.is_simulated {
+            let patience = self.options.timeout.unwrap_or(INHIBITOR_PATIENCE);
+            all.push(vec![format!("await_inhibitors {}", patience.as_secs())]);
+        }
         if roles.is_empty() {
             all.push(body);
-            return Ok(all_of(all));
+            return Ok(self.comparing(context, all_of(all), true));
         }
         all.extend(present);
         all.extend(self.out_of(context, &roles, body, |_| "runs_again")?);
-        Ok(block("{", all_of(all), "}"))
+        Ok(self.comparing(context, block("{", all_of(all), "}"), true))
     }
 
     /// The line that waits until the cluster has noticed which services went down with a node.

@@ -7,7 +7,7 @@ use super::word::{Word, quoted};
 use crate::check::{Membership, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::expand::ExpandError;
-use crate::expand::codegen_context::{CodegenContext, ShellVariable, Target};
+use crate::expand::codegen_context::{CodegenContext, ShellVariable};
 use crate::expand::expander::Expander;
 use crate::expand::guards::encode::awk_string;
 use crate::plan::Step;
@@ -211,7 +211,7 @@ impl Expander<'_> {
         self.roles(|service| service.group == group)
     }
 
-    /// Leaving takes a token first; one that joins counts at once, and is down until it is seen up.
+    /// Leaving passes the gate first; one that joins counts at once, and is down until it is seen up.
     fn before_membership(
         &mut self,
         membership: &Membership,
@@ -227,18 +227,11 @@ impl Expander<'_> {
         let roles = self.roles_in(group);
         let names = names_of(&roles);
         let mut section = vec![self.section_of(&roles)];
-        for role in &roles {
-            if !membership.joins {
-                let context = self.hook_here(role);
-                let inner = CodegenContext {
-                    target: Target::Hand,
-                    ..context
-                };
-                if let Some(lines) = self.budget_lines(&inner, role)? {
-                    section.push(when(&format!("is_leaving {}", role.name), lines));
-                }
-            }
-            section.push(vec![format!("take_token {}", role.name)]);
+        if membership.joins {
+            let counted = roles.iter().filter(|it| it.service.budget.is_some());
+            section.extend(counted.map(|role| vec![format!("take_token {}", role.name)]));
+        } else {
+            section.push(vec![format!("take_away {names}")]);
         }
         if !roles.is_empty() {
             let mut lines = vec![format!("services {names}")];

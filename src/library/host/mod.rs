@@ -1,22 +1,41 @@
-//! What any host runs, whether or not a module knows it: units, listening ports, mounts and addresses.
+//! What any host runs, whether or not a module knows it: units, listening ports, mounts, addresses and routes.
 
 mod difference;
+mod mounts;
+mod network;
+mod ports;
+mod restarted;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
 pub(crate) use difference::{Difference, Excuse, Watch};
+use mounts::Mount;
+use network::Network;
+use ports::Port;
+pub(crate) use restarted::{Health, RestartedUnit};
 
 use crate::value::{CommandLine, quote};
 
-static PROGRAM: LazyLock<String> = LazyLock::new(|| {
-    let lines = include_str!("../shell/host.sh").lines().map(str::trim);
+/// Defines the shell functions `all_units` and `these_units`.
+pub(crate) static UNITS_PROGRAM: LazyLock<String> =
+    LazyLock::new(|| without_comments(include_str!("../shell/units.sh")));
+static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| without_comments(include_str!("../shell/host.sh")));
+/// Prints a line `inhibitor WHO (WHY)` for each lock against a shutdown, and `stopped UNIT` for what a boot will start.
+pub(crate) static BEFORE_REBOOT_PROGRAM: LazyLock<String> =
+    LazyLock::new(|| without_comments(include_str!("../shell/before_reboot.sh")));
+
+/// The first line of the command that reads a host. A resume recognises the readings of every release by it.
+pub(crate) const READS_HOST: &str = ": read the state of the host\n";
+
+fn without_comments(program: &str) -> String {
+    let lines = program.lines().map(str::trim);
     let code = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
     code.flat_map(|line| [line, "\n"]).collect()
-});
+}
 
 /// The daemons of an operating system. Nobody expects a module for them.
 const USUAL_DAEMONS: &str = "systemd- dbus ssh cron atd rsyslog syslog chrony ntp polkit NetworkManager ModemManager \
@@ -36,34 +55,33 @@ pub(crate) struct HostState {
     units: Vec<Unit>,
     ports: Vec<Port>,
     ephemeral: Option<RangeInclusive<u16>>,
-    /// Whether each is writable.
-    mounts: BTreeMap<String, bool>,
-    /// The link of each static address.
-    addresses: BTreeMap<String, String>,
-    links: BTreeSet<String>,
+    mounts: BTreeMap<String, Mount>,
+    network: Network,
+    /// The users whose services run without a login, by their ids.
+    lingering: BTreeMap<String, String>,
 }
 
 /// The properties of a unit that `systemctl show` has given a value.
 #[derive(Debug, Clone)]
 struct Unit(BTreeMap<String, String>);
 
-#[derive(Debug, Clone)]
-struct Port {
-    protocol: String,
-    number: u16,
-    is_public: bool,
-    /// The control group of its process, if that is known.
-    group: String,
-}
-
 impl HostState {
-    /// The command that reads a host. It also lists the services of an earlier reading.
+    /// The command that reads a host. It also lists the units of an earlier reading.
     pub fn command(earlier: Option<&HostState>) -> CommandLine {
-        let units = earlier.iter().flat_map(|it| it.services());
+        let units = earlier.iter().flat_map(|it| it.lasting_units());
         let names: String = units.map(|it| format!(" {}", quote(it.name()))).collect();
         CommandLine::from_quoted(format!(
-            ": read the state of the host\nset --{names}\n{}",
-            *PROGRAM
+            "{READS_HOST}set --{names}\n{}{}",
+            *UNITS_PROGRAM, *HOST_PROGRAM
+        ))
+    }
+
+    /// The command that reads only these units.
+    pub fn command_for(units: &[&str]) -> CommandLine {
+        let names: String = units.iter().map(|it| format!(" {}", quote(it))).collect();
+        CommandLine::from_quoted(format!(
+            ": look at units\n{}these_units{names}\necho end",
+            *UNITS_PROGRAM
         ))
     }
 
@@ -85,19 +103,10 @@ impl HostState {
                 ["boot", id, uptime] => (state.boot, state.uptime) = (id.to_owned(), uptime.parse().ok()?),
                 ["systemd", ref words @ ..] => state.system = Some(words.concat()),
                 ["ephemeral", low, high] => state.ephemeral = Some(low.parse().ok()?..=high.parse().ok()?),
-                ["port", protocol, number, scope, ref group @ ..] => {
-                    // A raw or unbound socket has no number.
-                    state.ports.extend(number.parse().map(|number| Port {
-                        protocol: protocol.to_owned(),
-                        number,
-                        is_public: scope == "public",
-                        group: group.concat(),
-                    }));
-                }
-                ["mount", mode, path] => _ = state.mounts.insert(path.replace("\\040", " "), mode == "rw"),
-                ["address", address, link] => _ = state.addresses.insert(address.into(), link.into()),
-                ["link", link] => _ = state.links.insert(link.to_owned()),
-                _ => {}
+                ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
+                ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
+                ["mount", ref words @ ..] => state.mounts.extend(Mount::read(words)),
+                ref words => state.network.read(words),
             }
         }
         Some(state)
@@ -121,9 +130,13 @@ impl HostState {
 
     /// The services that run, besides those of the operating system.
     pub fn applications(&self) -> impl Iterator<Item = &str> {
-        let is_usual = |name: &str| USUAL_DAEMONS.split(' ').any(|it| name.starts_with(it));
         let units = self.services().filter(|it| !it.is_on_demand() || it.is_enabled());
-        units.map(Unit::short_name).filter(move |it| !is_usual(it))
+        units.filter(|it| !it.is_usual()).map(Unit::short_name)
+    }
+
+    /// The applications that run, and that a socket would start.
+    pub fn behind_sockets(&self) -> impl Iterator<Item = &str> {
+        self.services().filter(|it| it.is_behind_socket()).map(Unit::name)
     }
 
     pub fn failed(&self) -> Vec<&str> {
@@ -131,24 +144,38 @@ impl HostState {
         units.map(Unit::short_name).collect()
     }
 
-    /// The steady services that have started again, each with the number of its crashes.
-    pub fn restarted_since(&self, before: &HostState) -> impl Iterator<Item = (String, u64)> {
-        let steady = before
+    /// The services that have started again since an earlier reading.
+    pub fn restarted_since(&self, before: &HostState) -> impl Iterator<Item = (String, RestartedUnit)> {
+        // Each login starts some of those on demand.
+        let services = before
             .services()
-            .filter(|it| it.restarts() == 0 && !it.is_on_demand());
-        steady.filter_map(|was| {
+            .filter(|it| !it.is_on_demand() || it.is_behind_socket());
+        services.filter_map(|was| {
             let unit = self.unit(was.name()).filter(|it| it.runs())?;
             let is_new = self.boot != before.boot || unit.started() != was.started();
-            is_new.then(|| (unit.name().to_owned(), unit.restarts()))
+            is_new.then(|| (unit.name().to_owned(), RestartedUnit::running(unit.restarts())))
         })
+    }
+
+    /// For how many seconds a unit has run, if the host can tell.
+    pub fn age_of(&self, unit: &str) -> Option<u64> {
+        self.unit(unit)
+            .filter(|it| it.runs() && !it.is_starting())?
+            .age(self.uptime)
+    }
+
+    pub fn has_systemd(&self) -> bool {
+        self.system.is_some()
+    }
+
+    /// Whether a unit exists, and neither runs nor has failed.
+    pub fn is_idle(&self, unit: &str) -> bool {
+        self.unit(unit)
+            .is_some_and(|it| it.get("ActiveState") == "inactive" && !it.is_starting() && !it.is_missing())
     }
 
     pub fn runs(&self, unit: &str) -> bool {
         self.unit(unit).is_some_and(Unit::runs)
-    }
-
-    pub fn has_address(&self, address: &str) -> bool {
-        self.addresses.contains_key(address)
     }
 
     pub fn is_booting(&self) -> bool {
@@ -156,7 +183,13 @@ impl HostState {
     }
 
     fn services(&self) -> impl Iterator<Item = &Unit> {
-        self.steady_units().filter(|it| it.name().ends_with(".service"))
+        self.steady_units().filter(|it| it.is_service())
+    }
+
+    /// The services, and the enabled sockets, timers and paths that start others.
+    fn lasting_units(&self) -> impl Iterator<Item = &Unit> {
+        self.steady_units()
+            .filter(|it| it.is_service() || it.is_enabled())
     }
 
     /// The units that run for good, and are not in a crash loop.
@@ -165,6 +198,16 @@ impl HostState {
             let is_unsteady = it.restarts() > 2 && it.age(self.uptime).is_some_and(|age| age < 60);
             it.runs() && it.is_lasting() && it.get("Type") != "oneshot" && !is_unsteady
         })
+    }
+
+    /// Whether this reading has asked the service manager of a unit.
+    fn can_show(&self, unit: &Unit) -> bool {
+        let Some((user, _)) = unit.name().split_once('/') else {
+            return self.system.is_some();
+        };
+        self.units
+            .iter()
+            .any(|it| it.name().split_once('/').is_some_and(|it| it.0 == user))
     }
 
     /// An upgrade may rename a unit, and keep the old name as an alias.
@@ -222,15 +265,60 @@ impl Unit {
     /// Whether its state says anything about the host. Sessions, jobs and the handlers of single connections end by
     /// themselves, and Pacemaker moves its resources to other hosts.
     fn is_lasting(&self) -> bool {
-        let is_job = self
-            .list("TriggeredBy")
-            .any(|it| !it.ends_with(".socket") || self.name().contains('@'));
-        !is_job
+        !self.is_job()
             && self.get("Transient") != "yes"
             && !self.get("Slice").starts_with("user")
             && !self.name().ends_with(".scope")
             && !self.name().contains("getty@")
             && !self.get("DropInPaths").contains("pacemaker")
+    }
+
+    /// A daemon may have a timer too, but it also starts with the host.
+    fn is_job(&self) -> bool {
+        let is_daemon = self.is_enabled() && self.get("Type") != "oneshot";
+        let starts_jobs = |trigger: &str| !trigger.ends_with(".socket") || self.name().contains('@');
+        !is_daemon && self.list("TriggeredBy").any(starts_jobs)
+    }
+
+    fn is_service(&self) -> bool {
+        self.name().ends_with(".service")
+    }
+
+    fn is_of_user(&self) -> bool {
+        self.name().contains('/')
+    }
+
+    fn is_usual(&self) -> bool {
+        is_usual_daemon(self.name())
+    }
+
+    fn is_missing(&self) -> bool {
+        matches!(self.get("LoadState"), "not-found" | "masked")
+    }
+
+    /// A package puts its units below /lib or /usr, or has an init script. Readings of 0.4 do not say.
+    fn is_of_package(&self) -> bool {
+        let file = self.get("FragmentPath");
+        file.is_empty()
+            || ["/lib/", "/usr/lib/", "/run/systemd/generator"]
+                .iter()
+                .any(|it| file.starts_with(it))
+    }
+
+    /// The services and targets with which it goes down.
+    fn needed(&self) -> impl Iterator<Item = &str> {
+        let needed = ["PartOf", "Requires", "BindsTo"]
+            .into_iter()
+            .flat_map(|it| self.list(it));
+        needed.filter(|it| it.ends_with(".service") || it.ends_with(".target"))
+    }
+
+    fn has_socket(&self) -> bool {
+        self.list("TriggeredBy").any(|it| it.ends_with(".socket"))
+    }
+
+    fn is_behind_socket(&self) -> bool {
+        self.has_socket() && !self.is_usual() && !self.is_of_user()
     }
 
     fn is_enabled(&self) -> bool {
@@ -239,24 +327,18 @@ impl Unit {
 
     /// Whether a socket or D-Bus starts it, so that it may end when it is idle.
     fn is_on_demand(&self) -> bool {
-        !self.get("TriggeredBy").is_empty() || (!self.get("BusName").is_empty() && !self.is_enabled())
+        self.has_socket() || (!self.get("BusName").is_empty() && !self.is_enabled())
     }
 
     fn is_started_by_hand(&self) -> bool {
         let pulled_by = ["WantedBy", "RequiredBy", "BoundBy", "UpheldBy"];
-        !self.is_enabled() && !self.is_on_demand() && pulled_by.iter().all(|it| self.get(it).is_empty())
+        !self.is_enabled()
+            && !self.is_on_demand()
+            && !self.is_of_user()
+            && pulled_by.iter().all(|it| self.get(it).is_empty())
     }
 }
 
-impl Port {
-    fn name(&self) -> String {
-        format!("{}/{}", self.protocol, self.number)
-    }
-
-    /// The unit of its process.
-    fn owner(&self) -> Option<&str> {
-        self.group
-            .split('/')
-            .find(|it| it.ends_with(".service") || it.ends_with(".socket"))
-    }
+fn is_usual_daemon(unit: &str) -> bool {
+    USUAL_DAEMONS.split(' ').any(|it| unit.starts_with(it))
 }

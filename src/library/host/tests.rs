@@ -1,7 +1,7 @@
 //! In `tests/data/host_differences.txt`, `== TITLE` begins a case. `---` separates the readings, whose tabs are written as
 //! `;`. The last part lists the differences that the last reading must show.
 
-use super::{Excuse, HostState, Watch};
+use super::{Excuse, Health, HostState, RestartedUnit, Watch};
 
 fn reading(lines: &str) -> HostState {
     let text = format!("boot one 1000\nsystemd running\nephemeral 32768 60999\n{lines}\nend");
@@ -25,7 +25,7 @@ fn only_losses_are_differences() {
         let mut watch = Watch::new(&before, &excuse);
         let found = later.iter().fold(Vec::new(), |_, now| watch.look(&reading(now)));
         let found = Vec::from_iter(found.iter().map(|it| format!("{it:?}").replace('"', "")));
-        assert_eq!(found, Vec::from_iter(expected.split_whitespace()), "{title}");
+        assert_eq!(found.join(" "), expected.trim(), "{title}");
     }
 }
 
@@ -51,4 +51,66 @@ unit Id=moved.service;ActiveState=active;UnitFileState=disabled;DropInPaths=/run
         ["by-hand.service", "helper.service", "socket.socket"]
     );
     assert_eq!(state.not_enabled(), ["by-hand", "socket.socket"]);
+}
+
+#[test]
+fn only_a_removed_package_excuses_a_missing_unit() {
+    let before = reading(
+        "unit Id=packaged.service;ActiveState=active;FragmentPath=/lib/systemd/system/packaged.service
+unit Id=own.service;ActiveState=active;FragmentPath=/etc/systemd/system/own.service",
+    );
+    let now =
+        reading("unit Id=packaged.service;LoadState=not-found\nunit Id=own.service;LoadState=not-found");
+    for (expects_removals, lost) in [(false, 2), (true, 1)] {
+        let mut watch = Watch::new(&before, &|_| None);
+        watch.expects_removals = expects_removals;
+        assert_eq!(watch.look(&now).len(), lost);
+    }
+}
+
+#[test]
+fn restarted_unit_must_stay_up_unless_it_is_no_daemon() {
+    use Health::{Crashed, Ended, Running, Settled};
+    let (ran, idle) = ("ActiveState=active", "ActiveState=inactive");
+    for (before, looks, health) in [
+        (ran, &["ActiveState=active;NRestarts=0"][..], Running),
+        (ran, &["ActiveState=active;NRestarts=1"], Crashed),
+        (ran, &["ActiveState=activating;SubState=auto-restart"], Crashed),
+        (ran, &["ActiveState=inactive;Job=7"], Running),
+        (ran, &["ActiveState=failed"], Crashed),
+        (ran, &["ActiveState=inactive"], Ended),
+        (ran, &["ActiveState=inactive;TriggeredBy=a.socket"], Settled),
+        (ran, &["ActiveState=inactive;Requires=stopped.service"], Settled),
+        (idle, &["ActiveState=inactive"], Settled),
+        (idle, &["ActiveState=inactive;UnitFileState=enabled"], Ended),
+        (
+            idle,
+            &["ActiveState=inactive;UnitFileState=enabled;Type=oneshot"],
+            Settled,
+        ),
+        // The command has not reached it.
+        (
+            "ActiveState=failed;InactiveExitTimestampMonotonic=5",
+            &["ActiveState=failed;InactiveExitTimestampMonotonic=5"],
+            Settled,
+        ),
+        // systemd counts no crashes before version 235.
+        (
+            ran,
+            &[
+                "ActiveState=active;ActiveEnterTimestampMonotonic=5000000",
+                "ActiveState=active;ActiveEnterTimestampMonotonic=9000000",
+            ],
+            Crashed,
+        ),
+    ] {
+        let read = |properties| reading(&format!("unit Id=a.service;{properties}"));
+        let mut unit = RestartedUnit::before_command("a.service", &read(before)).expect("it is there");
+        let seen = Vec::from_iter(
+            looks
+                .iter()
+                .map(|it| unit.look("a.service", &read(it), |name| name == "stopped.service")),
+        );
+        assert_eq!(seen.last(), Some(&health), "{before}, then {looks:?}");
+    }
 }

@@ -1,27 +1,6 @@
-# Prints the state of a host, for the comparison before and after work on it; `library/host` reads the lines. The
-# arguments are units to list even if they no longer run.
-export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
-set -f
-read -r uptime _ </proc/uptime && read -r boot </proc/sys/kernel/random/boot_id || exit 1
-echo "boot $boot ${uptime%.*}"
-
-# Without D-Bus, only root can ask systemd.
-if [ -d /run/systemd/system ] && { [ -e /run/dbus/system_bus_socket ] || [ -w /run/systemd ]; }; then
-    listed=$(systemctl list-units --plain --no-legend --full) &&
-        names=$(printf '%s\n' "$listed" |
-            awk '$3 == "failed" || ($1 ~ /[.](service|socket|timer|path)$/ && $4 !~ /^(exited|elapsed)$/) { print $1 }') || exit 1
-    set -- "$@" $names
-    wanted=Id,Names,LoadState,ActiveState,SubState,UnitFileState,Type,Transient,Slice,NRestarts,Job,BusName,TriggeredBy
-    wanted=$wanted,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
-    wanted=$wanted,WantedBy,RequiredBy,BoundBy,UpheldBy,PartOf,Requires,BindsTo,DropInPaths
-    shown=''
-    [ $# = 0 ] || shown=$(systemctl show -p "$wanted" -- "$@") || exit 1
-    printf '%s\n\n' "$shown" | awk '
-        /=./ { line = line "\t" $0 }
-        !NF && line != "" { if (!seen[line]++) print "unit " line; line = "" }' || exit 1
-    # Its status only says whether any unit has failed.
-    echo "systemd $(systemctl is-system-running)"
-fi
+# Prints the state of a host, for the comparison before and after work on it; `library/host` reads the lines. It follows
+# units.sh.
+all_units "$@"
 
 # A read of single bytes fails on this file.
 [ ! -e /proc/sys/net/ipv4/ip_local_port_range ] ||
@@ -30,6 +9,7 @@ if command -v ss >/dev/null; then
     sockets=$(ss -lntupe) || exit 1
     printf '%s\n' "$sockets" | awk '$1 ~ /^(tcp|udp)$/ {
         port = $5; sub(/.*:/, "", port); owner = ""
+        program = match($0, /users:[(][(]"[^" ]*/) ? "program=" substr($0, RSTART + 9, RLENGTH - 9) " " : ""
         if (match($0, /pid=[0-9]+/)) {
             file = "/proc/" substr($0, RSTART + 4, RLENGTH - 4) "/cgroup"
             while ((getline line <file) > 0) if (line ~ /^0::|name=systemd:/ && line !~ /:\/$/) owner = line
@@ -37,7 +17,7 @@ if command -v ss >/dev/null; then
         }
         if (owner == "" && match($0, /cgroup:[^ ]*/)) owner = substr($0, RSTART, RLENGTH)
         sub(/^[^\/]*/, "", owner)
-        line = "port " $1 " " port " " ($5 ~ /^(127[.]|[[]?::1]?:|[[]?::ffff:127[.])/ ? "local" : "public") " " owner
+        line = "port " $1 " " port " " ($5 ~ /^(127[.]|[[]?::1]?:|[[]?::ffff:127[.])/ ? "local" : "public") " " program owner
         if (!seen[line]++) print line
     }' || exit 1
 else
@@ -50,16 +30,72 @@ else
     done
 fi
 
-# Kernel interfaces, and what containers, snaps and logins mount, come and go. So does what an automounter mounts.
-awk '$2 ~ /^\/(proc|sys|dev|run|snap)(\/|$)|^\/var\/lib\/(docker|containerd?s?|kubelet|rancher|lxd|snapd)\// { next }
-    $3 ~ /^(nsfs|squashfs)$/ || ($3 == "overlay" && $2 != "/") || $4 ~ /user_id=[1-9]/ { next }
-    { for (folder in automatic) if (index($2 "/", folder "/") == 1) next }
-    $3 == "autofs" { automatic[$2] = 1 }
-    { print "mount", substr($4, 1, 2), $2 }' /proc/self/mounts || exit 1
+# After its type, a mount has the evidence of who made it: the host's configuration, or one of Pacemaker's resources.
+# What binds a folder to itself shows the same files as no mount does.
+{
+    awk '$1 !~ /^#/ { print "by config", $2 }' /etc/fstab
+    set +f
+    sed -n 's/ /\\040/g; s/^Where=/by config /p' /etc/systemd/system/*.mount
+    cibadmin --query --scope resources | sed -n '/ name="directory"/ { s/.* value="\([^"]*\)".*/\1/; s/ /\\040/g; s/^/by agent /p; }'
+    cat /proc/self/mountinfo && echo whole
+} 2>/dev/null | awk '
+    $1 == "by" { if ($3 != "/") sub(/\/+$/, "", $3); maker[$3] = $2; next }
+    $1 == "whole" { is_whole = 1; next }
+    {
+        count++; number[$1] = count; parent[count] = $2; device[count] = $3; root[count] = $4; path[count] = $5
+        type[count] = $(NF - 2); mode[count] = $6 ~ /^rw/ && $NF ~ /^rw/ ? "rw" : "ro"; is_personal[count] = $NF ~ /user_id=[1-9]/
+        for (at = 7; at < NF; at++) if ($at == "-") { type[count] = $(at + 1); break }
+        if (type[count] == "autofs") automatic[$5] = 1
+    }
+    END {
+        for (at = 1; at <= count; at++) {
+            by = maker[path[at]]; up = number[parent[at]]; is_automatic = 0
+            for (folder in automatic) if (type[at] != "autofs" && index(path[at] "/", folder "/") == 1) is_automatic = 1
+            # Snaps change their revisions, and an automounter mounts on demand.
+            if (type[at] == "squashfs" || is_automatic) continue
+            # The interfaces of the kernel, the state of this boot, and what containers and logins mount.
+            if (by == "" && (path[at] ~ /^\/(proc|sys|dev|run|snap)(\/|$)/ || type[at] == "nsfs" || is_personal[at] ||
+                (type[at] == "overlay" && path[at] != "/" && path[at] !~ /[0-9a-f]\/merged$/))) continue
+            inside = (root[up] == "/" ? "" : root[up]) substr(path[at], path[up] == "/" ? 1 : length(path[up]) + 1)
+            if (by == "" && up && device[up] == device[at] && inside == root[at] && mode[at] == mode[up]) by = "self"
+            print "mount", mode[at], path[at], type[at], by
+        }
+        exit !is_whole
+    }' || exit 1
 
 if command -v ip >/dev/null; then
     addresses=$(ip -o address) || exit 1
-    printf '%s\n' "$addresses" | awk '!seen[$2]++ { print "link", $2 }
-        / scope global / && !/ (dynamic|temporary|peer) / { sub(/\/.*/, "", $4); print "address", $4, $2 }' || exit 1
+    {
+        ip -o -d link | sed 's/^/link /'
+        printf '%s\n' "$addresses" | sed 's/^/address /'
+        # A route with another protocol belongs to the kernel, to DHCP or to a routing daemon. A kernel may lack IPv6 or rules.
+        for family in -4 -6; do
+            for protocol in boot static; do ip -o $family route show table all proto $protocol; done | sed 's/^/route /'
+            ip $family rule | sed "s/^/rule $family /"
+        done
+    } 2>/dev/null | awk '
+        function after(word,    at) { for (at = 2; at < NF; at++) if ($at == word) return $(at + 1) }
+        $1 == "link" {
+            sub(/[@:].*/, "", $3); print "link", $3
+            if (/\\ +veth /) is_veth[$3] = 1
+            if (/\\ +bridge /) { is_bridge[$3] = 1; if (/NO-CARRIER/) is_for_containers[$3] = 1 }
+            if (after("master") == "") next
+            if ($3 in is_veth) is_for_containers[after("master")] = 1; else has_uplink[after("master")] = 1
+        }
+        $1 == "address" && / scope global / && !/ temporary / {
+            sub(/\/.*/, "", $5); print (/ (dynamic|peer) / ? "lease" : "address"), $5, $3; has_address[$3] = 1
+        }
+        $1 == "route" && !/ (cache|expires|table local)( |$)/ && $2 !~ /^fe80:/ {
+            link = after("dev")
+            # The other end is in a container.
+            if (link in is_veth && !(link in has_address)) { is_container[$2] = 1; next }
+            text = $2 ~ /^(blackhole|unreachable|prohibit|throw|local|multicast|broadcast|anycast)$/ ? $3 " " $2 : $2
+            for (at = 3; at < NF; at++) if ($at == "via" || $at == "table") text = text " " $at " " $(at + 1)
+            print "route", (link == "" ? "-" : link), text
+        }
+        $1 == "rule" && after("proto") ~ /^(|static|boot)$/ && !(after("from") in is_container) && !(after("to") in is_container) {
+            sub(/ proto [a-z]+/, ""); gsub(/ [[]detached]/, ""); sub(/:$/, "", $3); print
+        }
+        END { for (link in is_for_containers) if (link in is_bridge && !(link in has_uplink)) print "container-bridge", link }' || exit 1
 fi
 echo end

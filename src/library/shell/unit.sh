@@ -135,7 +135,8 @@ unit_status() {
     done
     for unit in $sound; do
         [ $status -eq 0 ] || break
-        need NRestarts "$unit"
+        # systemd counts restarts since version 235. Some earlier ones fail at a property that they lack.
+        value=$(property NRestarts "$unit") || need ActiveState "$unit"
         case $value in [1-9]*) ;; *) continue ;; esac
         need ActiveEnterTimestampMonotonic "$unit"
         IFS=. read -r uptime _ </proc/uptime && [ -n "$value" ] || return 152

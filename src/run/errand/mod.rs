@@ -12,10 +12,10 @@ use std::time::Duration;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
+use super::gate::Baseline;
 use super::gate::comparison::Comparison;
 use super::gate::overrides::TAKEN_OUT;
 use super::progress::Progress;
-use super::state::Baseline;
 use crate::inventory::{Absence, BACK, Errand, LEAVING, NodeName, OUT};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::HostState;
@@ -116,10 +116,11 @@ impl<'c, 'w> HostErrand<'c, 'w> {
             run.gate().enter_losing(&inner, node, &roles).await?;
         }
         let needs_reading = answers && self.returns()?.before.is_none();
+        let mut baseline = None;
         if let Some(comparison) = Comparison::of(run, context).filter(|_| needs_reading) {
             comparison.begin().await?;
+            baseline = comparison.take_baseline();
         }
-        let baseline = run.state.borrow_mut().baselines.remove(node);
         self.save(OUT, baseline).await?;
         Ok(Value::text(""))
     }
@@ -231,7 +232,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         };
         let comparison = Comparison::of(run, context);
         if let Some(comparison) = &comparison {
-            run.state.borrow_mut().baselines.insert(node.clone(), baseline);
+            comparison.set_baseline(baseline);
             comparison.after_reboot().await?;
         }
         let roles = run
@@ -241,7 +242,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         let roles = run.services().present(context, "losing", node, roles).await?;
         roles
             .iter()
-            .for_each(|it| run.gate().take_token(context, node, it));
+            .for_each(|it| run.gate().count_as_down(context, node, it));
         let is_pool = |role: &&ServiceTarget| run.plan.program.is_pool_membership(&role.service);
         let pools = Vec::from_iter(roles.iter().filter(is_pool).cloned());
         run.gate().leave_all_but(context, node, roles, &pools).await?;

@@ -65,8 +65,19 @@ impl Absent<'_, '_> {
     }
 
     /// Refuses a step that would take down a host that is out.
-    pub fn refuse(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
-        let Some(obstacle) = self.obstacle(node).filter(|_| !context.hosts_out.contains(node)) else {
+    pub async fn refuse(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
+        // The host may have been taken out since the interruption, and a replay does not see that.
+        let is_out = self.0.options.stop_requested.absences.borrow().of(node).is_some();
+        if let Some(replay) = self
+            .0
+            .resume
+            .replay()
+            .filter(|_| is_out && !self.0.is_history(context))
+        {
+            replay.go_live(&context.path).await;
+        }
+        let is_accepted = context.hosts_out.contains(node) && self.is_overridden(node);
+        let Some(obstacle) = self.obstacle(node).filter(|_| !is_accepted) else {
             return Ok(());
         };
         let help = format!(

@@ -18,7 +18,10 @@ impl Gate<'_, '_> {
         self.run.state.borrow_mut().epoch += 1;
         let mut running = Vec::new();
         for one in services {
-            let is_away = self.tokens_of(&one).contains(node) && !context.is_losing(&one, node);
+            // Up to 0.4, a member with a token passed unchecked.
+            let is_away = self.tokens_of(&one).contains(node)
+                && !context.is_losing(&one, node)
+                && self.run.follows_older_run(context);
             let is_here = match one.service.budget {
                 Some(_) => self.run.group_of(&one.service).contains(node),
                 None => matches!(

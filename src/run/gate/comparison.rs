@@ -8,17 +8,17 @@ use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt};
 
+use super::Baseline;
 use super::crash_watch::CrashWatch;
 use crate::check::meet;
 use crate::evaluate::{Ask, Reply, error_summary};
 use crate::inventory::NodeName;
+use crate::inventory::Revision;
 use crate::journal::{BEFORE_THE_WORK, EventKind, RunFailureKind};
 use crate::library::{Difference, Excuse, HostState, Watch};
-use crate::run::act::Act;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::progress::Progress;
-use crate::run::state::Baseline;
 use crate::shell::Ended;
 use crate::value::{CommandKind, CommandLine, Privilege, quote};
 
@@ -26,7 +26,7 @@ use crate::value::{CommandKind, CommandLine, Privilege, quote};
 pub(crate) const HOST_DIFFERS: &str = "host-differs";
 
 const READ_LIMIT: Duration = Duration::from_secs(60);
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+pub(super) const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// How long a host may take to start its services and open their ports.
 const PATIENCE: Duration = Duration::from_secs(5 * 60);
 /// How long a service may be down, or sshd refuse logins, between the stop and the start of a restart.
@@ -45,9 +45,9 @@ struct Fault {
 }
 
 pub(in crate::run) struct Comparison<'c, 'w> {
-    run: &'c Executor<'w>,
-    context: &'c ExecutionContext,
-    node: &'c NodeName,
+    pub(super) run: &'c Executor<'w>,
+    pub(super) context: &'c ExecutionContext,
+    pub(super) node: &'c NodeName,
 }
 
 impl<'c, 'w> Comparison<'c, 'w> {
@@ -62,24 +62,16 @@ impl<'c, 'w> Comparison<'c, 'w> {
     pub async fn begin(&self) -> Result<(), Interrupt> {
         let (run, there) = (self.run, self.context.further(BEFORE_THE_WORK));
         let is_new = run.resume.past().is_some_and(|past| {
-            run.plan.inventory.installation.is_older_run
+            run.plan.inventory.installation.predates(Revision::AllTakeOuts)
                 && !past.has_reached(&there.path)
                 && (run.is_replaying() || past.acted_without(&self.context.path, &there.path))
         });
         if is_new || self.baseline().is_some() {
             return Ok(());
         }
-        let installation = &run.plan.inventory.installation;
-        let mut as_root = self.context.as_root
-            || installation.root.contains(self.node)
-            || installation.root_for_modules.contains(self.node);
         let mut command = HostState::command(None);
         command.kind = CommandKind::BeforeNewLogin;
-        let mut reply = self.probe(&there, command.clone(), as_root).await;
-        // The sudoers may allow no shell.
-        if as_root && matches!(reply, Reply::Silent(_)) {
-            (as_root, reply) = (false, self.probe(&there, command, false).await);
-        }
+        let (reply, as_root) = read_host(run, &there, command).await;
         let state = match (&reply, read(&reply)) {
             (_, Ok(state)) => Some(state),
             // The work may be the repair of a dead host.
@@ -103,6 +95,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         let commands = run
             .state
             .borrow()
+            .gate
             .enablings
             .get(self.node)
             .cloned()
@@ -121,10 +114,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             commands,
             ..Baseline::default()
         };
-        run.state
-            .borrow_mut()
-            .baselines
-            .insert(self.node.clone(), baseline);
+        self.set_baseline(baseline);
         Ok(())
     }
 
@@ -144,58 +134,13 @@ impl<'c, 'w> Comparison<'c, 'w> {
         }
     }
 
-    /// Starts the services that ran without being enabled. They may keep their data on any mount, so those come first.
-    pub async fn after_reboot(&self) -> Result<(), Interrupt> {
-        let Some(baseline) = self.baseline() else {
-            return Ok(());
-        };
-        let (there, ended) = (self.context.further("not enabled at boot"), self.ended(&baseline));
-        let excuse = |name: &str| self.excuse(name, &ended);
-        if let Some(before) = baseline.state.as_deref() {
-            let mut units = Vec::from_iter(before.started_by_hand().filter(|it| excuse(it).is_none()));
-            let (mut watch, mut progress) = (
-                Watch::new(before, &excuse),
-                Progress::new(self.run, &there, "its mounts are back", self.patience()),
-            );
-            while !units.is_empty() {
-                let now = self.read_again(&there, &baseline).await.unwrap_or_default();
-                let missing = watch
-                    .look(&now)
-                    .into_iter()
-                    .find(|it| matches!(it, Difference::Mount(_)));
-                units.retain(|it| !now.runs(it));
-                match missing {
-                    None => break,
-                    Some(_) if progress.is_over() => units.clear(),
-                    Some(mount) => progress.pause(LOOK_EVERY, mount.to_string()).await?,
-                }
-            }
-            progress.end(true);
-            if !units.is_empty() {
-                let words = Vec::from_iter(units.iter().map(|it| quote(it)));
-                let command =
-                    CommandLine::from_quoted(format!("systemctl start --no-block {}", words.join(" ")));
-                let mut act = Act::new(
-                    format!("start {}", units.join(" ")),
-                    with_user(command, baseline.as_root),
-                );
-                // The comparison reports a unit that does not start.
-                act.ok = (0..256).collect();
-                self.run.carry_out(&there, &act).await?;
-            }
-        }
-        if let Some(baseline) = self.run.state.borrow_mut().baselines.get_mut(self.node) {
-            baseline.has_new_login = true;
-        }
-        Ok(())
-    }
-
     /// Compares the host, unless an enclosing block will.
     pub async fn end(&self) -> Result<(), Interrupt> {
         let Some(baseline) = self.baseline().filter(|_| !self.is_inside_another()) else {
             return Ok(());
         };
         if !self.run.is_dry_run() {
+            self.start_behind_sockets(&baseline).await?;
             self.insist("after the work", async |there| {
                 match self.log_in_or_explain(there, &baseline).await? {
                     None => self.compare(there, &baseline, self.patience()).await,
@@ -204,7 +149,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             })
             .await?;
         }
-        self.run.state.borrow_mut().baselines.remove(self.node);
+        self.run.state.borrow_mut().gate.baselines.remove(self.node);
         Ok(())
     }
 
@@ -225,12 +170,26 @@ impl<'c, 'w> Comparison<'c, 'w> {
         }
     }
 
+    /// `take-out` keeps the reading in its record, and `put-back` brings it back.
+    pub fn take_baseline(&self) -> Option<Baseline> {
+        self.run.state.borrow_mut().gate.baselines.remove(self.node)
+    }
+
+    pub fn set_baseline(&self, baseline: Baseline) {
+        self.run
+            .state
+            .borrow_mut()
+            .gate
+            .baselines
+            .insert(self.node.clone(), baseline);
+    }
+
     pub fn has_failed(&self) -> bool {
         self.baseline().is_some_and(|it| it.is_unwell)
     }
 
-    fn baseline(&self) -> Option<Baseline> {
-        self.run.state.borrow().baselines.get(self.node).cloned()
+    pub(super) fn baseline(&self) -> Option<Baseline> {
+        self.run.state.borrow().gate.baselines.get(self.node).cloned()
     }
 
     fn is_inside_another(&self) -> bool {
@@ -245,7 +204,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
     ) -> Result<(), Interrupt> {
         let there = self.context.further(name);
         let set_unwell = |is_unwell| {
-            if let Some(baseline) = self.run.state.borrow_mut().baselines.get_mut(self.node) {
+            if let Some(baseline) = self.run.state.borrow_mut().gate.baselines.get_mut(self.node) {
                 baseline.is_unwell = is_unwell;
             }
         };
@@ -295,8 +254,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         let ended = self.ended(baseline);
         let excuse = |name: &str| self.excuse(name, &ended);
         let mut watch = Watch::new(before, &excuse);
-        (watch.expects_fewer_ports, watch.expects_removals) =
-            (ended.has_unknown_ports, !baseline.commands.is_empty());
+        (watch.expects_fewer_ports, watch.expects_removals) = (ended.has_unknown_ports, ended.has_removals);
         let mut progress = Progress::new(self.run, there, "the host is as before", patience);
         let mut elsewhere = Vec::new();
         loop {
@@ -315,6 +273,9 @@ impl<'c, 'w> Comparison<'c, 'w> {
                     }));
                 }
             };
+            if !progress.is_over() && self.was_accepted(there, &found) {
+                found.clear();
+            }
             for difference in &found {
                 if let Difference::Address(address) = difference
                     && !elsewhere.contains(difference)
@@ -327,7 +288,9 @@ impl<'c, 'w> Comparison<'c, 'w> {
             let is_final = |it: &Difference| match it {
                 Difference::CrashLoop(_) => true,
                 Difference::Failed(_) => !is_booting,
-                Difference::Stopped(_) => !is_booting && progress.waited() >= SHORT_PATIENCE,
+                Difference::Stopped(_) | Difference::NotFound(_) => {
+                    !is_booting && progress.waited() >= SHORT_PATIENCE
+                }
                 // A service that has only just started may be about to mount it.
                 Difference::Mount(_) | Difference::ReadOnly(_) => {
                     !is_booting
@@ -339,7 +302,9 @@ impl<'c, 'w> Comparison<'c, 'w> {
             match found.first() {
                 None => {
                     progress.end(true);
-                    CrashWatch(self.run).add(self.node, now.restarted_since(before));
+                    for (name, unit) in now.restarted_since(before) {
+                        CrashWatch(self.run).add_unit(self.context, name, unit, baseline.as_root);
+                    }
                     return Ok(None);
                 }
                 Some(first) if !progress.is_over() && !found.iter().any(is_final) => {
@@ -351,6 +316,16 @@ impl<'c, 'w> Comparison<'c, 'w> {
                 }
             }
         }
+    }
+
+    /// Releases up to 0.4 excused more. If their journal has no further reading, they accepted what they would have waited for.
+    fn was_accepted(&self, there: &ExecutionContext, found: &[Difference]) -> bool {
+        use Difference::{CrashLoop, Failed, Mount, ReadOnly, Stopped};
+        let is_fault =
+            |it: &Difference| matches!(it, Failed(_) | CrashLoop(_) | Stopped(_) | Mount(_) | ReadOnly(_));
+        self.run.follows_older_run(there)
+            && !found.iter().any(is_fault)
+            && !self.run.may_probe(there, self.node, &HostState::command(None))
     }
 
     async fn describe(
@@ -365,14 +340,21 @@ impl<'c, 'w> Comparison<'c, 'w> {
         }
         let mut log = String::new();
         for unit in found.iter().filter_map(Difference::unit).take(LOGS_SHOWN) {
+            let (field, name) = unit
+                .split_once('/')
+                .map_or(("UNIT", unit), |(_, name)| ("USER_UNIT", name));
             // The lines of systemd would crowd out those of the unit itself.
             let command = format!(
-                "{{ journalctl -q -b -o cat -n 5 _SYSTEMD_UNIT={0}; journalctl -q -b -o cat -n 2 UNIT={0}; }} | uniq | cut -c 1-300",
-                quote(unit)
+                "{{ journalctl -q -b -o cat -n 5 _SYSTEMD_{field}={0}; journalctl -q -b -o cat -n 2 {field}={0}; }} | uniq | cut -c 1-300",
+                quote(name)
             );
-            if let Reply::Ran { output, .. } = self
-                .probe(there, CommandLine::from_quoted(command), baseline.as_root)
-                .await
+            if let Reply::Ran { output, .. } = probe(
+                self.run,
+                there,
+                CommandLine::from_quoted(command),
+                baseline.as_root,
+            )
+            .await
                 && !output.trim().is_empty()
             {
                 log.extend(["\nthe log of ", unit, " ends:"]);
@@ -381,7 +363,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         }
         let found = Vec::from_iter(found.iter().map(Difference::to_string));
         Fault {
-            message: format!("{} is not as it was before: {}", self.node, found.join("; ")),
+            message: crate::messages::host_differs(self.node, &found.join("; ")),
             log,
             has_lost_login: false,
         }
@@ -419,7 +401,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         command.kind = CommandKind::NewLogin;
         let mut progress = Progress::new(self.run, there, "a new login works", SHORT_PATIENCE);
         loop {
-            let why = match self.probe(there, command.clone(), baseline.as_root).await {
+            let why = match probe(self.run, there, command.clone(), baseline.as_root).await {
                 Reply::Ran { status: 0, .. } => break,
                 Reply::Ran { status, errors, .. } => format!(
                     "its shell ends with status {status}{}",
@@ -466,11 +448,11 @@ impl<'c, 'w> Comparison<'c, 'w> {
             .contains(&true)
     }
 
-    fn ended(&self, baseline: &Baseline) -> Ended {
+    pub(super) fn ended(&self, baseline: &Baseline) -> Ended {
         Ended::by(baseline.commands.iter().map(CommandLine::as_str))
     }
 
-    fn excuse(&self, name: &str, ended: &Ended) -> Option<Excuse> {
+    pub(super) fn excuse(&self, name: &str, ended: &Ended) -> Option<Excuse> {
         let settings = &self.run.plan.program.settings;
         let is_left_stopped = self.run.state.borrow().stopped.in_order().iter().any(|it| {
             let unit = settings.unit(&it.target.service.module, &it.target.service.name);
@@ -484,22 +466,16 @@ impl<'c, 'w> Comparison<'c, 'w> {
         }
     }
 
-    async fn read_again(&self, there: &ExecutionContext, baseline: &Baseline) -> Result<HostState, String> {
+    pub(super) async fn read_again(
+        &self,
+        there: &ExecutionContext,
+        baseline: &Baseline,
+    ) -> Result<HostState, String> {
         let command = HostState::command(baseline.state.as_deref());
-        read(&self.probe(there, command, baseline.as_root).await)
+        read(&probe(self.run, there, command, baseline.as_root).await)
     }
 
-    async fn probe(&self, there: &ExecutionContext, command: CommandLine, as_root: bool) -> Reply {
-        let ask = Ask {
-            node: Some(self.node.clone()),
-            command: with_user(command, as_root),
-            limit: READ_LIMIT,
-            input: None,
-        };
-        self.run.ask(there, &ask).await
-    }
-
-    fn patience(&self) -> Duration {
+    pub(super) fn patience(&self) -> Duration {
         PATIENCE.max(self.run.options.timeout.unwrap_or_default())
     }
 
@@ -516,7 +492,33 @@ impl<'c, 'w> Comparison<'c, 'w> {
     }
 }
 
-fn with_user(command: CommandLine, as_root: bool) -> CommandLine {
+/// Sends a reading as root where the run may, and returns whether it did.
+pub(super) async fn read_host(
+    run: &Executor<'_>,
+    there: &ExecutionContext,
+    command: CommandLine,
+) -> (Reply, bool) {
+    let installation = &run.plan.inventory.installation;
+    let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
+    let as_root = there.as_root || there.node().is_some_and(may_become);
+    match probe(run, there, command.clone(), as_root).await {
+        // The sudoers may allow no shell.
+        Reply::Silent(_) if as_root => (probe(run, there, command, false).await, false),
+        reply => (reply, as_root),
+    }
+}
+
+async fn probe(run: &Executor<'_>, there: &ExecutionContext, command: CommandLine, as_root: bool) -> Reply {
+    let ask = Ask {
+        node: there.node().cloned(),
+        command: with_user(command, as_root),
+        limit: READ_LIMIT,
+        input: None,
+    };
+    run.ask(there, &ask).await
+}
+
+pub(super) fn with_user(command: CommandLine, as_root: bool) -> CommandLine {
     command.with_privilege(if as_root {
         Privilege::Root
     } else {
@@ -524,7 +526,7 @@ fn with_user(command: CommandLine, as_root: bool) -> CommandLine {
     })
 }
 
-fn read(reply: &Reply) -> Result<HostState, String> {
+pub(super) fn read(reply: &Reply) -> Result<HostState, String> {
     match reply {
         Reply::Ran {
             status,

@@ -8,7 +8,7 @@ use crate::check::Members;
 use crate::check::conventions::VOTES;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Context, Frame, Stop};
-use crate::guard::{Budget, Holding, Look, Loss};
+use crate::guard::{Budget, Holding, Look, Loss, Member};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
 use crate::messages;
@@ -37,6 +37,16 @@ impl Gate<'_, '_> {
         let (loss, counted) = self.count_loss(context, budget, target, Some(node)).await?;
         if loss.is_allowed() {
             return Ok(());
+        }
+        // Up to 0.4, `a minority` counted hosts, and took an unknown vote for a vote.
+        if budget.node == Budget::Minority && self.run.follows_older_run(context) {
+            let as_hosts = counted.with_one_voter_each();
+            if self
+                .loss(&budget.node, target, &as_hosts, Some(node))
+                .is_allowed()
+            {
+                return Ok(());
+            }
         }
         let (service, held) = (&target.service.name, self.tokens_of(target));
         let message = counted.refusal(&budget.node, node, service, &held, &loss);
@@ -135,24 +145,9 @@ impl Gate<'_, '_> {
         counted: &Counted,
         losing: Option<&NodeName>,
     ) -> Loss {
-        let key = target.key();
-        let replaced = self.run.state.borrow().tokens.replaced(&key);
-        let mut away = self
-            .absent()
-            .with_tokens(target)
-            .union(&counted.down.difference(&replaced));
-        if let Some(node) = losing {
-            away.insert(node.clone());
-        }
-        // Members without a vote still go only a few at a time: they serve clients.
-        let members =
-            match *budget == Budget::Minority && losing.is_none_or(|it| !counted.non_voters.contains(it)) {
-                true => &counted.members.difference(&counted.non_voters),
-                false => &counted.members,
-            };
-        budget.count(members, &away, counted.strangers.len(), &|node| {
-            self.domain(budget, node)
-        })
+        let replaced = self.run.state.borrow().gate.tokens.replaced(&target.key());
+        let members = counted.each_member(&self.absent().with_tokens(target), &replaced);
+        budget.loss(&members, losing, &|node| self.domain(budget, node))
     }
 
     fn domain(&self, budget: &Budget, node: &NodeName) -> String {
@@ -207,7 +202,7 @@ impl Gate<'_, '_> {
             return Ok(false);
         };
         let key = target.key();
-        let mut noticed = self.run.state.borrow().tokens.noticed(&key);
+        let mut noticed = self.run.state.borrow().gate.tokens.noticed(&key);
         if noticed.is_empty() {
             return Ok(false);
         }
@@ -221,7 +216,7 @@ impl Gate<'_, '_> {
         }
         for node in noticed {
             self.return_token(&node, target);
-            self.run.state.borrow_mut().tokens.mark_replaced(&key, node);
+            self.run.state.borrow_mut().gate.tokens.mark_replaced(&key, node);
         }
         Ok(true)
     }
@@ -297,7 +292,7 @@ impl Gate<'_, '_> {
             return Ok(None);
         }
         let mut inner = context.clone();
-        inner.bodies = self.run.state.borrow().tokens.holders();
+        inner.bodies = self.run.state.borrow().gate.tokens.holders();
         let counted = self.count_members(&inner, target).await?;
         let missing = self.tokens_of(target).difference(&counted.named);
         Ok(Some(match counted.blind {
@@ -318,8 +313,8 @@ pub(in crate::run) struct Counted {
     pub down: NodeSet,
     /// Those that are surely not up, or not all of them.
     pub gone: NodeSet,
-    /// Those that surely have no vote.
-    pub non_voters: NodeSet,
+    /// The rows of the table whose nodes the inventory knows.
+    pub table: Vec<Member>,
     /// Rows whose node the inventory does not know, each with the reason.
     pub strangers: Vec<String>,
     /// How many rows the table has, and how many of them are surely up: a node may have several.
@@ -334,6 +329,63 @@ impl Counted {
         Counted {
             members,
             ..Counted::default()
+        }
+    }
+
+    /// Counts all members of these hosts as down.
+    pub fn mark_down(&mut self, hosts: &NodeSet) {
+        self.down.insert_all(hosts);
+        for member in self
+            .table
+            .iter_mut()
+            .filter(|it| it.host.as_ref().is_some_and(|it| hosts.contains(it)))
+        {
+            member.is_up = Some(false);
+        }
+    }
+
+    /// The members for a budget. The hosts in `away` are down whatever the cluster shows, and it does not miss those in
+    /// `replaced`. A host without a row has one voter.
+    fn each_member(&self, away: &NodeSet, replaced: &NodeSet) -> Vec<Member> {
+        let missed = self.down.difference(replaced);
+        let listed: NodeSet = self.table.iter().filter_map(|it| it.host.clone()).collect();
+        let voter = |host| Member {
+            host,
+            is_up: None,
+            votes: Some(true),
+        };
+        let mut members = self.table.clone();
+        members.extend(
+            self.members
+                .difference(&listed)
+                .iter()
+                .map(|it| voter(Some(it.clone()))),
+        );
+        for member in &mut members {
+            let Some(host) = &member.host else { continue };
+            if away.contains(host) {
+                member.is_up = Some(false);
+            } else if !missed.contains(host) {
+                member.is_up = Some(true);
+            }
+        }
+        members.extend(self.strangers.iter().map(|_| voter(None)));
+        members
+    }
+
+    /// The same members as releases up to 0.4 counted them.
+    fn with_one_voter_each(&self) -> Counted {
+        let of_host = |host: &NodeName| {
+            let mut rows = self.table.iter().filter(|it| it.host.as_ref() == Some(host));
+            Member {
+                host: Some(host.clone()),
+                is_up: None,
+                votes: Some(rows.any(|it| it.votes != Some(false))),
+            }
+        };
+        Counted {
+            table: self.named.iter().map(of_host).collect(),
+            ..self.clone()
         }
     }
 
@@ -379,7 +431,6 @@ pub(in crate::run) fn count_members(
         blind: table.or_more.as_ref().map(ToString::to_string),
         ..Counted::default()
     };
-    let mut voters = NodeSet::default();
     for row in &table.rows {
         let is_up = match &members.up_when {
             Some(condition) => {
@@ -398,9 +449,16 @@ pub(in crate::run) fn count_members(
                 if is_up == Truth::No {
                     counted.gone.insert(node.clone());
                 }
-                if !matches!(row.get(VOTES), Some(Value::Bool(false))) {
-                    voters.insert(node.clone());
-                }
+                let votes = match row.get(VOTES) {
+                    Some(Value::Bool(votes)) => Some(*votes),
+                    Some(Value::Unknown(_)) => None,
+                    _ => Some(true),
+                };
+                counted.table.push(Member {
+                    host: Some(node.clone()),
+                    is_up: is_up.known(),
+                    votes,
+                });
                 counted.members.insert(node.clone());
             }
             // A member all the same, and nobody knows where: one that is away.
@@ -409,7 +467,6 @@ pub(in crate::run) fn count_members(
         }
     }
     counted.named = counted.members.clone();
-    counted.non_voters = counted.named.difference(&voters);
     counted.down = counted.down.union(&group.difference(&counted.members));
     counted.members = counted.members.union(&group);
     Ok(counted)

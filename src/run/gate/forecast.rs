@@ -111,7 +111,7 @@ impl<'a, 'w> Forecast<'a, 'w> {
             }
             None => Counted::of_group(group),
         };
-        counted.down.insert_all(&away);
+        counted.mark_down(&away);
         let counted = Rc::new(counted);
         self.counted.borrow_mut().insert(role.key(), counted.clone());
         Ok(counted)

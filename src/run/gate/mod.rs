@@ -1,18 +1,25 @@
 //! The gate: may this host, or these services of it, go down now?
 //!
-//! Every way to take something down ends in `take_away`: `stop`, `restart`, `reboot`, `losing`, and a shell command
-//! with the same effect. The scheduler, `status` and the prompt ask the same questions ahead of time, in `forecast`.
+//! A member that is down has a token. Four verbs change tokens:
+//!
+//! * `take_away` is the way down, for `stop`, `restart`, `reboot`, `losing`, `leaves` and a shell command with such an effect.
+//! * `confirm_back`, in `returns`, is the way back.
+//! * `count_as_down` is for a member that went without the gate, or has yet to come.
+//! * `withdraw` is for one that did not go after all, or is no longer a member.
+//!
+//! The scheduler, `status` and the prompt ask the same questions ahead of time, in `forecast`.
 //!
 //! The rules:
 //!
 //! 1. A service is guarded if it has a budget (`may lose`) or a `before stop` block. `Program::guarded_services` is the
 //!    only list of them, however the inventory or the runbook names their system.
-//! 2. The order is budget, guards, dependents, token. All services of a statement pass before any of them gets a token.
+//! 2. The order is take-out, crashes, budget, guards, dependents, token. All services of a statement pass before any of them
+//!    gets a token. A token that the host already holds excuses no check.
 //! 3. Only one host at a time is between its first check and its token, so two never pass a check that only one may.
 //! 4. A member with a token counts as down until its `after start` holds, whatever the cluster shows of it. A guard
 //!    that is asked about `losing` one member is asked about losing these, too. So does a host from `take-out` to `put-back`.
 //! 5. A member that is not surely up is down, and a guard without an answer refuses. Members without a vote do not count
-//!    when a voter goes.
+//!    when a voter goes, and an unknown vote counts in the way that refuses.
 //! 6. Inside `losing`, the budget is counted again right before each step that takes the service down. The modules' `on-keep`
 //!    verbs check there that the host is still drained.
 //! 7. An override lifts the one check that it names. An `outage` lifts budgets and guards, but not dependents.
@@ -20,10 +27,12 @@
 //!    steps that have yet to act.
 //! 9. The order, the budgets and the guards before one step judge the same replies: `reading`.
 //! 10. After a reboot, a package upgrade or `losing $node`, a host is back only if it is as it was before: `comparison`.
-//! 11. No further host goes down, and the run does not succeed, if a unit that it restarted has crashed: `crash_watch`.
+//! 11. No further host goes down, and the run does not succeed, if a unit that it restarted has not stayed up: `crash_watch`.
+//! 12. A reboot waits for the programs that block a shutdown: `inhibitors`.
 //!
 //! The checker, the expanded script and the judge of a rehearsal keep their own versions: they work without a cluster,
-//! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them.
+//! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them, and
+//! `tests/integration/way_back.rs` holds the run and the script to the files of a stand-in for systemd.
 
 pub(super) mod absence;
 mod at_risk;
@@ -32,12 +41,16 @@ pub(super) mod count;
 pub(super) mod crash_watch;
 mod dependents;
 pub(super) mod forecast;
+pub(super) mod inhibitors;
+mod missing_units;
 pub(super) mod overrides;
 mod returns;
+mod state;
 mod together;
 pub(super) mod tokens;
 mod wording;
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use tokio::sync::MutexGuard;
@@ -45,18 +58,31 @@ use tokio::task::unconstrained;
 
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use crate::evaluate::ExecutionTarget;
+use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::RunFailureKind;
-use crate::library::UnitState;
-use crate::messages;
 use crate::plan::{Hooks, ServiceTarget, Step};
 use absence::Absent;
-use crash_watch::{CRASH_LOOP, CrashWatch};
-use std::rc::Rc;
+use crash_watch::CrashWatch;
+pub(super) use state::{Baseline, GateState};
 
 const FURTHER_TRIES: usize = 3;
 const TRY_EVERY: Duration = Duration::from_secs(5);
+
+/// Why `take_away` has not let a host go.
+pub(super) enum Refusal {
+    /// Nothing may be done there: the host is taken out, a unit has crashed, or the time is over.
+    Host(Interrupt),
+    /// A budget, a guard or a dependent cannot spare the service. If that is down already, it may still be started.
+    Service(Interrupt),
+}
+
+impl From<Refusal> for Interrupt {
+    fn from(refusal: Refusal) -> Interrupt {
+        let (Refusal::Host(interrupt) | Refusal::Service(interrupt)) = refusal;
+        interrupt
+    }
+}
 
 /// Decides whether a member may go down, and when it is back.
 #[derive(Clone, Copy)]
@@ -72,12 +98,50 @@ impl<'r, 'w> Gate<'r, 'w> {
         context: &ExecutionContext,
         node: &NodeName,
         target: &[ServiceTarget],
-    ) -> Result<(), Interrupt> {
+    ) -> Result<(), Refusal> {
+        self.check_host(context, node).await.map_err(Refusal::Host)?;
+        self.check_services(context, node, target)
+            .await
+            .map_err(Refusal::Service)?;
+        for one in target {
+            self.run.reconciler().stop_relying(Some(one), node);
+            self.watch().forget_service(node, one);
+            if !context.is_losing(one, node) {
+                self.take_token(context, node, one);
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts a member as down without asking: one that a resume finds so, that an unknown command has stopped, or that joins.
+    pub(in crate::run) fn count_as_down(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) {
+        self.watch().forget_service(node, target);
+        self.take_token(context, node, target);
+    }
+
+    /// Stops counting a member as down without waiting for it: its command was never sent, or it has left its group.
+    pub(in crate::run) fn withdraw(&self, node: &NodeName, target: &ServiceTarget) {
+        self.return_token(node, target);
+    }
+
+    async fn check_host(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
         // A token is for an act that is about to begin.
         self.run.check_deadline(context)?;
-        self.absent().refuse(context, node)?;
-        self.check_for_crashes(context).await?;
-        crash_watch::CrashWatch(self.run).note_stop(node, target);
+        self.absent().refuse(context, node).await?;
+        self.watch().check(context).await
+    }
+
+    async fn check_services(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &[ServiceTarget],
+    ) -> Result<(), Interrupt> {
         if context.turn.stale_order.is_some() && !target.is_empty() {
             Box::pin(self.run.compare_order(context, node, target)).await?;
         }
@@ -98,12 +162,6 @@ impl<'r, 'w> Gate<'r, 'w> {
                 }
             }
             self.ask_dependents(context, node, one, target).await?;
-        }
-        target
-            .iter()
-            .for_each(|one| self.run.reconciler().stop_relying(Some(one), node));
-        for one in leaving {
-            self.take_token(context, node, one);
         }
         Ok(())
     }
@@ -132,7 +190,13 @@ impl<'r, 'w> Gate<'r, 'w> {
     ) -> Result<(), Interrupt> {
         let may_race = context.turn.is_admitted && context.is_concurrent && !guards.iter().any(Step::acts);
         let ask = async |context: &ExecutionContext| {
-            let away = match self.run.plan.inventory.installation.is_older_run {
+            let away = match self
+                .run
+                .plan
+                .inventory
+                .installation
+                .predates(Revision::AllTakeOuts)
+            {
                 true => NodeSet::default(),
                 false => self.absent().with_tokens(target),
             };
@@ -159,7 +223,8 @@ impl<'r, 'w> Gate<'r, 'w> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        let is_due = !self.run.state.borrow().stopped.has_any_of(target, node) && !self.run.has_held_back();
+        let is_due =
+            !self.run.state.borrow().stopped.surely_has_any_of(target, node) && !self.run.has_held_back();
         let Some(again) = self.run.added_checks(context, "checked again").filter(|_| is_due) else {
             return Ok(());
         };
@@ -176,6 +241,10 @@ impl<'r, 'w> Gate<'r, 'w> {
 
     pub(in crate::run) fn absent(&self) -> Absent<'r, 'w> {
         Absent(self.run)
+    }
+
+    pub(in crate::run) fn watch(&self) -> CrashWatch<'r, 'w> {
+        CrashWatch(self.run)
     }
 
     /// The checks before the first step.
@@ -225,52 +294,5 @@ impl<'r, 'w> Gate<'r, 'w> {
             ));
         }
         entered.map(drop)
-    }
-
-    pub(in crate::run) fn watch_for_crashes(&self, target: &ServiceTarget, node: &NodeName) {
-        if self.run.plan.watches_for_crashes(&target.service) && !self.run.is_dry_run() {
-            self.run
-                .state
-                .borrow_mut()
-                .started
-                .push((target.clone(), node.clone()));
-        }
-    }
-
-    /// Refuses to move on to another node if a unit has crashed since this run started it. Between two crashes it can
-    /// look healthy to every guard.
-    pub(in crate::run) async fn check_for_crashes(
-        &self,
-        context: &ExecutionContext,
-    ) -> Result<(), Interrupt> {
-        Box::pin(CrashWatch(self.run).check(context)).await?;
-        let started = std::mem::take(&mut self.run.state.borrow_mut().started);
-        for (index, (target, node)) in started.iter().enumerate() {
-            if context.node() == Some(node) {
-                self.watch_for_crashes(target, node);
-                continue;
-            }
-            let mut there = context.further("crashes");
-            there.frame.place = ExecutionTarget::Node(node.clone());
-            // The budgets deal with a node that does not answer.
-            if let Ok(UnitState::Crashed | UnitState::Changing) =
-                self.run.services().unit_state(&there, node, target).await
-            {
-                let (message, help) = (
-                    messages::crashes(&target.name(), node),
-                    messages::read_its_log(node),
-                );
-                let refused = self.run.refuse(&there, CRASH_LOOP, message, Some(help));
-                // A runbook that tolerates this failure must meet it again at the next node.
-                refused.inspect_err(|_| {
-                    self.run
-                        .state
-                        .borrow_mut()
-                        .started
-                        .extend_from_slice(&started[index..])
-                })?;
-            }
-        }
-        Ok(())
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::Gate;
 use crate::inventory::NodeName;
+use crate::inventory::Revision;
 use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::plan::{ServiceTarget, order_services};
@@ -27,6 +28,7 @@ impl Gate<'_, '_> {
         self.run
             .state
             .borrow_mut()
+            .gate
             .tokens
             .hand_over(&target.key(), node, context.body());
         if let Some(starts) = &context.starts {
@@ -36,13 +38,11 @@ impl Gate<'_, '_> {
             });
             return Ok(());
         }
-        self.after_start(context, target).await?;
-        self.watch_for_crashes(target, node);
-        Ok(())
+        self.confirm_back(context, target).await
     }
 
     /// The context for an `after start` that those of `later` follow.
-    pub(in crate::run) fn before_starts_of<'t>(
+    fn before_starts_of<'t>(
         &self,
         context: &ExecutionContext,
         later: impl Iterator<Item = &'t ServiceTarget>,
@@ -60,20 +60,25 @@ impl Gate<'_, '_> {
         inner
     }
 
-    /// Asks `after start`, and gives the token back once it holds.
-    pub(in crate::run) async fn after_start(
+    /// The way back for a service that was started: `after start` holds, the token goes back, and the watch begins.
+    pub(in crate::run) async fn confirm_back(
         &self,
         context: &ExecutionContext,
         target: &ServiceTarget,
     ) -> Result<(), Interrupt> {
-        let node = self.run.current_node(context)?;
-        if let Some(hooks) = self.run.services().hooks(target) {
-            self.run
-                .services()
-                .hook(context, target, "start", &hooks.after_start)
-                .await?;
+        let (node, services, began) = (
+            self.run.current_node(context)?,
+            self.run.services(),
+            self.run.now(),
+        );
+        if let Some(hooks) = services.hooks(target)
+            && let Err(interrupt) = services.hook(context, target, "start", &hooks.after_start).await
+        {
+            self.watch().add_failed_service(context, target).await;
+            return Err(interrupt);
         }
         self.return_token(node, target);
+        self.watch().add_service(context, target, began).await;
         if context.is_concurrent {
             // Another host's reading may still show this member as down.
             self.run.reading.end();
@@ -115,7 +120,7 @@ impl Gate<'_, '_> {
             self.run.reconciler().rely_on(context, &one, node);
             if is_due(&&one) {
                 let context = self.before_starts_of(context, target[index + 1..].iter().filter(is_due));
-                self.after_start(&context, &one).await?;
+                self.confirm_back(&context, &one).await?;
             }
         }
         Ok(())
@@ -143,6 +148,7 @@ impl Gate<'_, '_> {
         if self.run.services().comes_up(context, node, target).await? {
             return Ok(());
         }
+        self.watch().add_failed_service(context, target).await;
         let message = messages::down_after_losing(&target.name(), &node);
         let help = match self.run.state.borrow().stopped.has_any_of(target, node) {
             _ if self.run.errand.has_begun.get() => format!("start {} on {node}", target.name()),
@@ -153,11 +159,7 @@ impl Gate<'_, '_> {
     }
 
     /// Earlier versions ended a `losing` without its instances. A resume must replay such an end as it happened.
-    pub(in crate::run) async fn as_journaled(
-        &self,
-        context: &ExecutionContext,
-        target: ServiceTarget,
-    ) -> ServiceTarget {
+    async fn as_journaled(&self, context: &ExecutionContext, target: ServiceTarget) -> ServiceTarget {
         let Some(past) = self.run.resume.past().filter(|_| !target.names_all()) else {
             return target;
         };
@@ -185,30 +187,26 @@ impl Gate<'_, '_> {
         let is_up = may_be_silent || self.run.services().comes_up(context, node, target).await?;
         // The token must belong to this body, or `after start` would see the member masked.
         self.take_token(context, node, target);
-        if let Some(hooks) = self.run.services().hooks(target).filter(|_| is_up) {
-            self.run
-                .services()
-                .hook(context, target, "start", &hooks.after_start)
-                .await?;
-        }
-        let budget = if is_surprise {
-            self.ask_budget(context, node, target).await
-        } else {
-            Ok(())
-        };
         if is_up {
-            self.return_token(node, target);
-            self.watch_for_crashes(target, node);
+            self.confirm_back(context, target).await?;
         }
+        if !is_surprise {
+            return Ok(());
+        }
+        let budget = self.ask_budget(context, node, target).await;
         budget.map_err(|it| it.with_help(messages::over_budget_already(&target.name())))
     }
 
     /// After a failure, the balancers tell whether the host has returned all the same.
     pub(in crate::run) async fn count_as_back(&self, context: &ExecutionContext, pools: &[ServiceTarget]) {
-        let Some(node) = context
-            .node()
-            .filter(|_| !self.run.plan.inventory.installation.is_older_run)
-        else {
+        let Some(node) = context.node().filter(|_| {
+            !self
+                .run
+                .plan
+                .inventory
+                .installation
+                .predates(Revision::AllTakeOuts)
+        }) else {
             return;
         };
         for pool in pools {

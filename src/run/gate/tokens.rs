@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use super::Gate;
 use crate::evaluate::Mask;
+use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
 use crate::plan::ServiceTarget;
@@ -53,14 +54,14 @@ impl Tokens {
         stopped.filter_map(Token::mask).collect()
     }
 
-    pub fn set_noticed(&mut self, service: &str, node: &NodeName, is_noticed: bool) {
+    pub(super) fn set_noticed(&mut self, service: &str, node: &NodeName, is_noticed: bool) {
         if let Some(token) = self.find(service, node) {
             token.is_noticed = is_noticed;
         }
     }
 
     /// The token follows the body that brings the member back, so that this body sees its own member.
-    pub fn hand_over(&mut self, service: &str, node: &NodeName, holder: BodyId) {
+    pub(super) fn hand_over(&mut self, service: &str, node: &NodeName, holder: BodyId) {
         self.replaced.remove(&(service.to_owned(), node.clone()));
         if let Some(token) = self.find(service, node) {
             token.holder = holder;
@@ -121,18 +122,19 @@ impl Gate<'_, '_> {
     /// The members whose tokens this run holds.
     pub(in crate::run) fn tokens_of(&self, target: &ServiceTarget) -> NodeSet {
         let (key, state) = (target.key(), self.run.state.borrow());
-        let own = state.tokens.all().filter(|(service, _)| *service == key);
+        let own = state.gate.tokens.all().filter(|(service, _)| *service == key);
         own.map(|(_, node)| node.clone()).collect()
     }
 
-    pub(in crate::run) fn take_token(
-        &self,
-        context: &ExecutionContext,
-        node: &NodeName,
-        target: &ServiceTarget,
-    ) {
+    pub(super) fn take_token(&self, context: &ExecutionContext, node: &NodeName, target: &ServiceTarget) {
         let is_counted = target.service.budget.is_some()
-            || (target.service.is_guarded() && !self.run.plan.inventory.installation.is_older_run);
+            || (target.service.is_guarded()
+                && !self
+                    .run
+                    .plan
+                    .inventory
+                    .installation
+                    .predates(Revision::AllTakeOuts));
         if !self.run.options.has_tokens() || !is_counted || self.run.is_dry_run() {
             return;
         }
@@ -144,7 +146,7 @@ impl Gate<'_, '_> {
             is_noticed: false,
         };
         // The record of `take-out` outlasts the run, so its summary must not list the host as left behind.
-        if self.run.state.borrow_mut().tokens.take(token)
+        if self.run.state.borrow_mut().gate.tokens.take(token)
             && self.run.options.stop_requested.errand.get().is_none()
         {
             let (away, members) = (
@@ -159,11 +161,28 @@ impl Gate<'_, '_> {
         }
     }
 
-    pub(in crate::run) fn return_token(&self, node: &NodeName, target: &ServiceTarget) {
-        if self.run.state.borrow_mut().tokens.give_back(&target.key(), node) {
+    pub(super) fn return_token(&self, node: &NodeName, target: &ServiceTarget) {
+        if self
+            .run
+            .state
+            .borrow_mut()
+            .gate
+            .tokens
+            .give_back(&target.key(), node)
+        {
             let (service, node) = (target.service.name.clone(), node.clone());
             self.run.record(EventKind::TokenReturned { service, node });
         }
+    }
+
+    /// Notes whether the cluster has seen a stop, so that `until` may release the member.
+    pub(in crate::run) fn note_noticed(&self, node: &NodeName, target: &ServiceTarget, is_noticed: bool) {
+        self.run
+            .state
+            .borrow_mut()
+            .gate
+            .tokens
+            .set_noticed(&target.key(), node, is_noticed);
     }
 
     /// The fact that lists the members of a service, as `module.name`.

@@ -102,16 +102,16 @@ impl Executor<'_> {
         there.path = context.path.parent().child(&format!("skipped {node}"));
         there.frame.place = ExecutionTarget::Node(node.clone());
         self.reconciler().stop_relying(None, node);
-        self.state.borrow_mut().started.retain(|(_, at)| at != node);
         for role in self.roles_of(node) {
             if self.gate().tokens_of(&role).contains(node)
                 && matches!(self.services().status(&there, node, &role).await, Ok(Some(true)))
             {
-                self.gate().take_token(&there, node, &role);
+                self.gate().count_as_down(&there, node, &role);
                 // If it fails, the member keeps its token.
-                let _ = self.gate().after_start(&there, &role).await;
+                let _ = self.gate().confirm_back(&there, &role).await;
             }
         }
+        self.gate().watch().forget_host(node);
     }
 
     /// Counts the services that do not run on these hosts as down.
@@ -134,7 +134,7 @@ impl Executor<'_> {
                     .await
                     .is_ok_and(|it| it.serves())
                 {
-                    self.reconciler().count_as_down(&there, node, role);
+                    self.reconciler().count_unlisted_as_down(&there, node, role);
                 }
             }
         }

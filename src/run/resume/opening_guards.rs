@@ -410,7 +410,7 @@ impl OpeningGuards<'_, '_> {
             let mut there = guard.context.clone();
             (there.path, there.is_kept) = (there.path.comparing(), false);
             // The member that the next step takes down has its token already, and must not count as down.
-            there.bodies = self.run.state.borrow().tokens.holders();
+            there.bodies = self.run.state.borrow().gate.tokens().holders();
             let definitions = self.definitions_of(guard);
             let measured = self.measure_guard(&there, &guard.test, &definitions).await;
             (guard.clone(), there, measured)
@@ -525,7 +525,7 @@ impl OpeningGuards<'_, '_> {
         let is_own = |node: &NodeName| body.node() == Some(node.as_str());
         let mut down = self.run.resume.past.iter().flat_map(|past| past.aftermath.down());
         state.stopped.in_order().is_empty()
-            && state.tokens.all().all(|(_, node)| is_own(node))
+            && state.gate.tokens().all().all(|(_, node)| is_own(node))
             && !down.any(|(_, node)| is_own(node))
     }
 

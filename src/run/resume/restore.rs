@@ -32,7 +32,7 @@ impl Reconciler<'_, '_> {
         }
         self.run.count_left_out(context).await;
         for (there, node, target) in self.run.unmatched_stops(context).await {
-            self.count_as_down(&there, &node, &target);
+            self.count_unlisted_as_down(&there, &node, &target);
         }
         let relied_on = Rc::clone(&self.run.state.borrow().relied_on);
         let wanted = relied_on.iter().filter(|((node, _), (target, _))| {
@@ -68,7 +68,7 @@ impl Reconciler<'_, '_> {
             });
             match state {
                 Some(UnitState::Stopped) => stopped.push((there, node, target, text)),
-                _ => self.count_as_down(&there, node, target),
+                _ => self.count_unlisted_as_down(&there, node, target),
             }
         }
         for (there, node, target, found) in stopped {
@@ -103,7 +103,7 @@ impl Reconciler<'_, '_> {
                 effect: "to start it",
             };
             if self.ask_about(there, difference).await? == Consent::Overridden {
-                self.count_as_down(there, node, target);
+                self.count_unlisted_as_down(there, node, target);
                 return Ok(());
             }
         }
@@ -117,14 +117,19 @@ impl Reconciler<'_, '_> {
         // A run that holds the token is about to check `after start` itself.
         match is_awaited || self.run.gate().tokens_of(target).contains(node) || there.outage.is_some() {
             true => Ok(()),
-            false => self.run.gate().after_start(there, target).await,
+            false => self.run.gate().confirm_back(there, target).await,
         }
     }
 
     /// A budget without `members` sees only what this run counts as down.
-    pub(super) fn count_as_down(&self, there: &ExecutionContext, node: &NodeName, target: &ServiceTarget) {
+    pub(super) fn count_unlisted_as_down(
+        &self,
+        there: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) {
         if target.service.members.is_none() && !self.run.gate().tokens_of(target).contains(node) {
-            self.run.gate().take_token(there, node, target);
+            self.run.gate().count_as_down(there, node, target);
             self.run.resume.comparison.has_added_tokens.set(true);
         }
     }
@@ -150,7 +155,7 @@ impl Reconciler<'_, '_> {
                     .gate()
                     .ask_budget(&context.comparing(node, context.as_root), node, &role)
                     .await;
-                refused.inspect_err(|_| self.run.gate().return_token(node, &role))?;
+                refused.inspect_err(|_| self.run.gate().withdraw(node, &role))?;
             }
         }
         Ok(())

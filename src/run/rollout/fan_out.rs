@@ -262,7 +262,7 @@ impl Executor<'_> {
             .collect();
         let mut hooks: FuturesUnordered<_> = started
             .iter()
-            .map(async |(context, target)| self.gate().after_start(context, target).await)
+            .map(async |(context, target)| self.gate().confirm_back(context, target).await)
             .collect();
         let mut failures = Vec::new();
         while let Some(asked) = hooks.next().await {

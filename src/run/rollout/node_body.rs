@@ -75,6 +75,8 @@ impl Executor<'_> {
         if outcome.is_err() {
             Box::pin(self.recovery().count_late_returns(&node)).await;
         }
+        let has_failed = matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)));
+        self.gate().watch().end_block(&skipped, has_failed);
         if is_left_out && outcome.is_err() {
             outcome = Err(Interrupt::GivenUp(LEFT_OUT.to_owned()));
         }
@@ -86,9 +88,9 @@ impl Executor<'_> {
             ),
             Err(Interrupt::Skipped(_)) => self.count_end(context, &node, None),
             Err(Interrupt::RunFailure(failure)) if self.recovery().is_cut_short(failure) => {}
-            Err(Interrupt::RunFailure(_)) => self.given_up.borrow_mut().insert(node.clone()),
+            Err(Interrupt::RunFailure(_)) => self.recovery().give_up(&node),
             Err(Interrupt::GivenUp(_)) => {
-                self.given_up.borrow_mut().insert(node.clone());
+                self.recovery().give_up(&node);
                 self.resume.skipped.borrow_mut().insert(node.clone());
                 if self.is_runbook {
                     Box::pin(self.release_skipped(&skipped, &node)).await;

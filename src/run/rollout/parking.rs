@@ -93,10 +93,10 @@ impl Executor<'_> {
 
     /// Whether everything runs that the runbook has stopped and would start again.
     pub(super) fn may_park(&self) -> bool {
-        let (stopped, given_up) = (self.state.borrow().stopped.in_order(), self.given_up.borrow());
+        let stopped = self.state.borrow().stopped.in_order();
         stopped
             .iter()
-            .all(|it| it.is_meant || given_up.contains(&it.node))
+            .all(|it| it.is_meant || self.recovery().has_given_up(&it.node))
     }
 
     pub(super) async fn park(&self, context: &ExecutionContext, next: &NodeName, reason: &str) -> RunFailure {

@@ -28,7 +28,7 @@ function start_members(table) {
     member_named = ""
     member_down = ""
     member_gone = ""
-    member_voters = ""
+    member_rows = 0
     member_strangers = 0
     member_strange = ""
     member_blind = ""
@@ -41,7 +41,9 @@ function start_members(table) {
 # Adds one row: the node, whether it is up, and whether it votes.
 function add_member(node, up, votes) {
     if (substr(node, 1, 1) == "n") {
-        if (votes != "bno") member_voters = member_voters " " substr(node, 2)
+        member_host[++member_rows] = substr(node, 2)
+        member_is_up[member_rows] = up == "byes"
+        member_votes[member_rows] = votes == "bno" ? "no" : is_unknown(votes) ? "unknown" : "yes"
         if (up != "byes") member_down = member_down " " substr(node, 2)
         if (up == "bno") member_gone = member_gone " " substr(node, 2)
         member_named = member_named " " substr(node, 2)
@@ -75,23 +77,45 @@ function group_members(name) {
 }
 
 # Counts the loss in the unit of the budget and returns whether it fits. `losing` is one more node, or empty.
-function count_loss(key, budget, number, variable, losing,    away, names, count, at, domains, domain, counted, non_voters) {
-    away = nodes_union("N" sort_nodes(token_held[key]), nodes_difference(member_down, "N" sort_nodes(token_replaced[key])))
-    if (losing != "") away = nodes_union(away, "N" losing)
-    counted = member_all
-    non_voters = nodes_difference(member_named, "N" sort_nodes(member_voters))
-    if (budget == "minority" && nodes_intersection(non_voters, "N" losing) == "N") counted = nodes_difference(counted, non_voters)
-    loss_nodes = nodes_intersection(away, counted)
-    loss_away = 0
+function count_loss(key, budget, number, variable, losing,    taken, away, names, count, at, domains, domain) {
+    taken = "N" sort_nodes(token_held[key] " " losing)
+    away = nodes_union(taken, nodes_difference(member_down, "N" sort_nodes(token_replaced[key])))
+    if (budget == "minority") return keeps_majority(taken, away, losing)
+    loss_nodes = nodes_intersection(away, member_all)
+    loss_away = member_strangers
     count = split(substr(loss_nodes, 2), names, " ")
     for (at = 1; at <= count; at++) {
         domain = budget == "domains" ? domain_name(names[at], variable) : names[at]
         if (!(domain in domains)) loss_away++
         domains[domain] = 1
     }
-    loss_members = split(substr(counted, 2), names, " ") + member_strangers
-    loss_away += member_strangers
-    loss_may = budget == "minority" ? (loss_members > 0 ? int((loss_members - 1) / 2) : 0) : number
+    loss_members = split(substr(member_all, 2), names, " ") + member_strangers
+    loss_may = number
+    return loss_away <= loss_may
+}
+
+# `a minority` counts members, not hosts. A member without a vote may go if a majority of all members stays.
+function keeps_majority(taken, away, losing,    at, own) {
+    for (at = 1; at <= member_rows; at++) if (member_host[at] == losing) own = own " " member_votes[at]
+    if (own != "" && own !~ /yes|unknown/) return count_majority(taken, away, 0)
+    return count_majority(taken, away, 1) && (own == "" || own ~ /yes/ || count_majority(taken, away, 0))
+}
+
+# Counts all members, or the voters. An unknown vote counts only for a member that is away. A node without a row has one voter.
+function count_majority(taken, away, only_voters,    unlisted, names, at, is_away, hosts) {
+    unlisted = nodes_difference(member_all, member_named)
+    hosts = substr(nodes_intersection(away, unlisted), 2)
+    loss_members = split(substr(unlisted, 2), names, " ") + member_strangers
+    loss_away = split(hosts, names, " ") + member_strangers
+    for (at = 1; at <= member_rows; at++) {
+        is_away = index(" " substr(member_is_up[at] ? taken : away, 2) " ", " " member_host[at] " ") > 0
+        if (only_voters && (member_votes[at] == "no" || (member_votes[at] == "unknown" && !is_away))) continue
+        loss_members++
+        loss_away += is_away
+        if (is_away) hosts = hosts " " member_host[at]
+    }
+    loss_nodes = "N" sort_nodes(hosts)
+    loss_may = loss_members > 0 ? int((loss_members - 1) / 2) : 0
     return loss_away <= loss_may
 }
 

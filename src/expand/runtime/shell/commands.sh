@@ -59,6 +59,8 @@ act() {
     show_output "$1" "$called"
     judge_outcome "$1" "$called"
     judged=$?
+    [ -z "$may_disconnect" ] || : >"$work/may_be_off" # if look_last
+    case $kind:$acting_for:$2 in failed:?*:*restart*) [ -n "${was_idle-}" ] || watch_service "$acting_for" failed ;; esac # if look_last
     [ -n "$acting_for" ] || forget_services # if remember_state
     end_settings
     return "$judged"

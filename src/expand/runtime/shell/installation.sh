@@ -57,53 +57,6 @@ pass_secret() {
     esac
 }
 
-# Refuses to move on to another node if a unit has crashed since this script started it.
-check_for_crashes() {
-    check_units || return 1 # if watch_units
-    for watched in "$work"/started.*; do
-        watched_node=${watched##*@} watched_service=${watched##*/started.}
-        if [ ! -e "$watched" ] || [ "$watched_node" = "$node" ]; then continue; fi
-        current_node=$node node=$watched_node outcome=0
-        command_of "${watched_service%@*}" crashes
-        if [ -n "$service_command" ]; then for_service=${watched_service%@*} && probe "$node" "$service_command"; fi
-        node=$current_node
-        case $outcome in
-        151 | 153)
-            about_service "${watched_service%@*}"
-            refuse crash-loop "@crashes($name, $watched_node)" "@read_its_log($watched_node)" || return 1
-            ;;
-        esac
-        rm -f "$watched"
-    done
-}
-
-# Watches these plain units of the current node for a minute. A variable may hold several names.
-watch_units() {
-    for watched_unit in $(printf '%s\n' "$@" | tr ' ' '\n' | grep -x '[0-9A-Za-z_.@:-]*'); do
-        case $watched_unit in *.*) ;; *) watched_unit=$watched_unit.service ;; esac
-        [ -n "$outage" ] || echo "$(($(date +%s) + 60)) 0" >"$work/restarted.$watched_unit=$node"
-    done
-}
-
-# Ends the watch of a unit that the runbook has stopped.
-forget_unit() {
-    rm -f "$work/restarted.$1=$node" "$work/restarted.$1.service=$node"
-}
-
-# Refuses if a watched unit has crashed on another node. Nodes that start within three seconds share a look.
-check_units() {
-    for watched in "$work"/restarted.*; do
-        watched_node=${watched##*=} watched_unit=${watched##*/restarted.} watched_at=$(date +%s)
-        { read -r watched_until fresh_until <"$watched"; } 2>/dev/null || continue
-        if [ -n "$node" ] && { [ "$watched_node" = "$node" ] || [ "$watched_at" -lt "$fresh_until" ]; }; then continue; fi
-        probe "$watched_node" "[ ! -d /run/systemd/system ] || systemctl show -p ActiveState,SubState,NRestarts -- ${watched_unit%=*}"
-        if grep -Eq '^(NRestarts=[1-9]|ActiveState=failed|SubState=auto-restart)' "$answer.out"; then
-            refuse crash-loop "@crashes(${watched_unit%=*}, $watched_node)" "@read_its_log($watched_node)" || return 1
-        fi
-        if [ "$watched_at" -lt "$watched_until" ]; then echo "$watched_until $((watched_at + 3))" >"$watched"; else rm -f "$watched"; fi
-    done
-}
-
 # Keeps the guards of a service that only a group suggests, if its members can be counted. Arguments: the question, the
 # system and the service.
 try_suggested() {

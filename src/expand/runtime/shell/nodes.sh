@@ -226,6 +226,7 @@ is_over() {
 # Records the result of the current node.
 node_ended() {
     unless_broken_off
+    end_watches # if look_last
     case $kind in
     '' | skipped)
         [ -z "$kind" ] || last='?skipped'

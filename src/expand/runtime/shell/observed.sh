@@ -105,6 +105,7 @@ note_effect() {
     is_leaving "$1" || return 0
     if [ -n "$has_ended" ] && ! has_token "$1"; then
         say "$node: @taken_down_by_command($name)"
+        forget_service "$1" # if look_last
         take_token "$1"
         surprises="$surprises$1 "
     fi
@@ -121,7 +122,7 @@ await_return() {
     case $changed in *" $1 "*) ;; *) return 0 ;; esac
     [ -n "$boot_before" ] || settled_state_of "$@" || return 1
     take_token "$1"
-    [ "$state" != running ] || { bind "of_$1" L && hook_after_start "$1" && changed="$changed+$1 "; }
+    [ "$state" != running ] || { bind "of_$1" L && after_start "$1"; }
 }
 
 # Whether the command took a service down without its guards, so that its budget has yet to be checked.
@@ -129,11 +130,10 @@ is_surprise() {
     case $surprises in *" $1 "*) ;; *) return 1 ;; esac
 }
 
-# Stops counting a service as lost if it is back.
+# Explains a refusal by the budget.
 end_return() {
     about_service "$1"
     is_well || help="@over_budget_already($name)"
-    case $changed in *" +$1 "*) return_token "$1" ;; esac
     is_well
 }
 

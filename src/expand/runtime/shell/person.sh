@@ -3,6 +3,7 @@
 ask() {
     [ ! -e "$work/secret.1" ] || set -- "$1" "$2" "$(printf '%s\n' "$3" | mask_inventory_secrets)" # if keep_inventory_secret
     reply=nobody about=$node
+    [ "$1" != manual ] || : >"$work/may_be_off" # if look_last
     [ -z "$local" ] || about=''
     case " $QUORATE_ANSWERS " in
     *" $2=yes "*) reply=yes ;;

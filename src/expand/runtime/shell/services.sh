@@ -2,6 +2,7 @@
 services() {
     instance=''
     found_down='' # if is_restarted
+    was_idle='' # if look_last
     due=" $* "
 }
 
@@ -53,11 +54,13 @@ if_installed() {
 # Exit statuses follow the Linux Standard Base: 0 is running, 1 to 3 is stopped.
 state_of() {
     asked_for=$1
+    keep_status "$@" # if look_last
     shift
     state=none
     for status_command in "$@"; do
         for_service=$asked_for # with units
         probe "$node" "$status_command"
+        [ "$outcome" != 153 ] || has_crashed=yes # if look_last
         case $outcome in
         0 | 153) one_state=running ;;
         1 | 2 | 3) one_state=stopped ;;
@@ -118,6 +121,7 @@ forget_services() {
 unless_stopped() {
     is_due "$1" || return 0
     state_of "$@" || return 1
+    [ "$state" != stopped ] || forget_service "$1" # if look_last
     if [ "$state" = stopped ]; then pass_over "$1" '@already_stopped()'; fi
 }
 
@@ -154,6 +158,7 @@ note_has_run() {
     case $state in
     running | on* | degraded) has_run=yes ;;
     esac
+    [ -n "$has_run" ] || was_idle=yes # if look_last
 }
 
 # Waits for a service without `after start` that ran before. One that did not may simply have no `status`. A later step
@@ -177,6 +182,7 @@ confirm_start() {
         sleep 1
         time_is_left || return 1
     done
+    [ "$state" != stopped ] || forget_service "$1" # if look_last
     about_service "$1"
     name=$name${instance:+ $instance}
     say "  $node: @start_unconfirmed($name, $node)"
@@ -247,9 +253,11 @@ end_section() {
 # Prepares to take services down on this node. Checks all their budgets (how many members may be down), guards and
 # dependents, then takes their tokens. If any check refuses, no token is taken.
 take_away() {
-    check_for_crashes || return 1 # with units
+    refuses_host=yes
     time_is_left || return 1
-    together=' ' held=''
+    is_not_out || return 1 # with the lock
+    check_for_crashes || return 1 # if look_last
+    refuses_host='' together=' ' held=''
     for service in "$@"; do
         case $due in
         *" $service "*) together="$together$service " ;;
@@ -263,19 +271,27 @@ take_away() {
         if is_leaving "$service"; then may_go "$service" || return 1; fi
     done
     for service in "$@"; do
+        if was_taken_down "$service"; then forget_service "$service"; fi # if look_last
         if is_leaving "$service"; then take_token "$service" || return 1; fi
     done
     return 0
 }
 
-# Whether this statement takes down a service of an enclosing `losing` that this run has not stopped yet.
+# Refuses a node that `quorate take-out` has taken out.
+is_not_out() {
+    if [ -s "$work/absent" ] && grep -qF " $node absent " "$work/absent"; then
+        refuse taken-out "@taken_out($node)" "@put_back_first($node)"
+    fi
+}
+
+# Whether this statement takes down a service of an enclosing `losing` that this run has not surely stopped.
 needs_new_check() {
     case $due in
     *" $1 "*) ;;
     *) return 1 ;;
     esac
     [ -z "$outage" ] && ! is_leaving "$1" || return 1
-    ! is_listed_stopped "$1"
+    ! is_listed_stopped "$1" || [ ! -e "$work/surely.$1@$node" ]
 }
 
 # Whether this script has stopped any instance of a service on $node.
@@ -315,19 +331,17 @@ only_at_risk() {
 # A command is guarded only for services that it can still take down.
 only_if_running() {
     is_due "$1" || return 0
-    if has_token "$1" && is_leaving "$1"; then
-        drop_service "$1"
-        return 0
-    fi
     state_of "$@" || return 1
     [ "$state" = stopped ] || return 0
     drop_service "$1"
+    # What the script has stopped may come back one instance at a time, and its end checks that.
+    if has_token "$1" && is_listed_stopped "$1"; then return 0; fi # if is_restarted
     found_down="$found_down $1 " # if is_restarted
 }
 
 # Turns a refused restart into a start if the service is already stopped, since that takes nothing down.
 is_down_already() {
-    [ "$kind" = refused ] || return 1
+    [ "$kind" = refused ] && [ -z "$refuses_host" ] || return 1
     kind=''
     state_of "$@" || return 1
     if [ "$state" = stopped ] || [ "$state" = changing ]; then
@@ -345,7 +359,6 @@ take_token() {
     about_service "$1"
     about_budget "$1"
     [ -n "$budget$fact" ] || return 0
-    [ ! -s "$work/absent" ] || ! grep -qF " $node absent " "$work/absent" || halt refused "@taken_out($node)" "@put_back_first($node)" || return 1 # with the lock
     [ -e "$work/tokens/$key@$node" ] || rm -f "$work/replaced/$key@$node"
     write_token "$body" "$fact" no
 }
@@ -493,6 +506,8 @@ has_stopped() {
     fi
     was_found_stopped "$1" || list_stopped "$work/stopped" "$@"
     is_well || return 1
+    : >"$work/surely.$1@$node"
+    note_ended "$(units_of_service "$1")" # if look_last
     remember_state "$1" stopped
     [ -n "$outage" ] || return 0
     list_stopped "$outage" "$@"
@@ -569,7 +584,6 @@ after_going_down() {
 # Records a start and runs `after start`. During an outage, defers that hook to the end of the `on`.
 has_started() {
     remember_state "$1" running
-    [ -n "$starts$losing" ] || : >"$work/started.$1@$node" # with units
     is_back "$1"
     case " $losing " in
     *" $1@$node "*) return 0 ;;
@@ -592,10 +606,12 @@ has_started() {
     after_start "$1"
 }
 
-# Runs `after start` and releases the token once it succeeds.
+# The way back for a service that was started: `after start` holds, the token goes back, and the watch begins.
 after_start() {
-    hook_after_start "$1" || return 1
-    return_token "$1"
+    started_instance=$instance # if look_last
+    hook_after_start "$1"
+    instance=$started_instance && watch_service "$1" "$kind" # if look_last
+    is_well && return_token "$1"
 }
 
 # Runs the deferred `after start` hooks in parallel at the end of an `on` inside an outage.
@@ -674,6 +690,7 @@ runs_again() {
     esac
     settled_state_of "$@" || return 1
     if [ "$state" != running ]; then
+        watch_service "$1" failed # if look_last
         about_service "$1"
         name=$name${instance:+ $instance}
         halt failed "@down_after_losing($name, $node)" \
@@ -700,6 +717,9 @@ was_taken_down() {
 
 # After a command that takes a service down at a time that nobody can wait for.
 goes_unwatched() {
+    case $held in
+    *" $1 "*) return 0 ;;
+    esac
     case $lost in
     *" $1 "*) return_token "$1" ;;
     esac
@@ -709,11 +729,13 @@ goes_unwatched() {
 stays_down() {
     was_taken_down "$1" || return 0
     state_of "$@" || return 1
+    [ "$state" != stopped ] || : >"$work/surely.$1@$node"
     list_stopped "$work/stopped" "$@"
 }
 
 # A command has failed, perhaps between its stop and its start. The end of the script looks whether the service runs.
 may_be_down() {
+    rm -f "$work/surely.$1@$node"
     list_stopped "$work/stopped" "$@"
 }
 
@@ -747,6 +769,7 @@ comes_back() {
         esac
     elif [ -z "$starts" ] && is_leaving "$1"; then
         settled_state_of "$@" || return 1
+        [ "$state" = running ] || watch_service "$1" failed # if look_last
         about_service "$1"
         [ "$state" = running ] ||
             halt failed "@down_after_losing($name, $node)" "@start_inside_losing($name)" || return 1
@@ -874,6 +897,8 @@ runs_there() {
 
 # Begins an `outage` block, which suspends budgets and stop hooks. The argument is the reason.
 begin_outage() {
+    # Services will crash for want of their peers.
+    rm -rf "$work/watched" # if look_last
     outages="$outage;$outages" outages_begun=$((outages_begun + 1))
     outage=$work/outage$body.$outages_begun
     rm -rf "$outage"
@@ -991,6 +1016,8 @@ wait_for_boot() {
             fi
         fi
     done
+    rm -f "$work"/surely.*"@$node" # if needs_new_check
+    note_boot # if look_last
     forget_services
 }
 

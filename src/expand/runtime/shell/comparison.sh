@@ -1,0 +1,119 @@
+# Begins a block that holds the current node out. The outermost such block compares it.
+hold_host() {
+    hosts_out="$node ${hosts_out-}"
+}
+
+# Reads the units of the node, unless an earlier reading is still open. The arguments are patterns of units to ignore.
+read_host() {
+    [ -z "$outage" ] && [ ! -e "$work/units.$node" ] || return 0
+    printf '%s\n' "$@" >"$work/ignored.$node"
+    read_units "$work/units.$node" all_units
+    case $? in
+    # The work may be the repair of a dead node.
+    2) say "  $node cannot be compared before and after the work, because it does not answer" ;;
+    1) refuse host-differs "cannot read the units of $node to compare them afterwards" ;;
+    esac
+}
+
+release_host() {
+    hosts_out=${hosts_out#* }
+    case " $hosts_out" in
+    *" $node "*) ;;
+    *) if [ -e "$work/units.$node" ] && close_block; then
+        compare_units && rm -f "$work/units.$node"
+        go_on_skipping
+    fi ;;
+    esac
+    is_well
+}
+
+# Prints what has become of the units since `read_host`: a verdict, a unit, its crashes, its start and some words.
+list_differences() {
+    awk '
+        NR == FNR && $1 == "@" { boot = $2; has_manager = $3 != "-"; next }
+        NR == FNR { was[$1] = $2; sort[$1] = $3; crashes[$1] = $4; start[$1] = $6; next }
+        $1 == "@" { is_new_boot = $2 != boot; is_booting = $3 ~ /initializing|starting/; next }
+        {
+            is_seen[$1] = 1; ran = was[$1] == "running" && sort[$1] ~ /enabled|plain|demand/
+            if ($2 == "failed" && $3 != "passing" && has_manager && was[$1] !~ /failed|looping/) print (is_booting ? "wait" : "fault"), $1, $4, $6, "has failed"
+            else if (!ran || ($2 == "idle" && sort[$1] == "demand")) next
+            else if ($4 + 0 >= (is_new_boot ? 0 : crashes[$1]) + 3) print "fault", $1, $4, $6, "keeps crashing"
+            else if ($2 == "starting" || $2 == "looping") print "wait", $1, $4, $6, "has not finished starting"
+            else if ($2 != "running") print (is_booting ? "wait" : "gone"), $1, $4, $6, "no longer runs"
+            else if ((is_new_boot || $6 != start[$1]) && sort[$1] != "demand") print "new", $1, $4 + 0, $6, "has only just started"
+        }
+        END { for (unit in was) if (!(unit in is_seen) && was[unit] == "running" && sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "no longer runs" }
+    ' "$work/units.$node" "$work/units_now.$node" | sort | while read -r verdict unit rest; do
+        if is_listed_unit "$work/ignored.$node" "$unit" || is_listed_unit "$work/ended.$node" "$unit"; then continue; fi
+        if find_unit "$work/units.$node" "$unit"; then
+            for needed in $unit_needs; do
+                if is_listed_unit "$work/ended.$node" "$needed"; then continue 2; fi
+            done
+        fi
+        printf '%s\n' "$verdict $unit $rest"
+    done
+}
+
+# Waits up to five minutes until each service that ran runs again, and no unit has newly failed. What has started
+# meanwhile must stay up for ten seconds, and is watched afterwards.
+compare_units() {
+    set --
+    while read -r unit unit_state unit_kind _; do
+        case $unit_state:$unit_kind in running:enabled | running:plain | running:demand) set -- "$@" "$unit" ;; esac
+    done <"$work/units.$node"
+    now
+    compared_since=$now steady_since=$now former_differences=''
+    while :; do
+        differences="gone $node 0 0 cannot be read"
+        if read_units "$work/units_now.$node" all_units "$@"; then differences=$(list_differences); fi
+        now
+        [ "$differences" = "$former_differences" ] || steady_since=$now former_differences=$differences
+        case $newline$differences in
+        "$newline") return 0 ;;
+        *"${newline}fault "*) break ;;
+        *"${newline}gone "*) [ "$((now - steady_since))" -le 10 ] || break ;;
+        *"${newline}wait "*) ;;
+        *) if [ "$((now - steady_since))" -ge 10 ]; then
+            printf '%s\n' "$differences" | while read -r _ unit unit_crashes _; do add_watch "unit.$unit" no "$unit $unit_crashes running -"; done
+            return 0
+        fi ;;
+        esac
+        [ "$((now - compared_since))" -lt 300 ] || break
+        sleep 2
+        unless_broken_off
+    done
+    differences=$(printf '%s\n' "$differences" | awk '
+        { verdict = $1; $1 = $3 = $4 = ""; $0 = $0; $1 = $1; if (verdict == "new") young = young "; " $0; else grave = grave "; " $0 }
+        END { print substr(grave == "" ? young : grave, 3) }')
+    # Unlike a refusal, this comes after a change.
+    refuse host-differs "@host_differs($node, $differences)" "repair $node before you go on" || kind=failed
+    is_well
+}
+
+# Waits up to so many seconds until no program blocks a shutdown, and says which stopped services the boot will start.
+await_inhibitors() {
+    now
+    blocked_since=$now has_told=''
+    while :; do
+        (
+            as_root='' limit=''
+            stays_login=yes # with become
+            probe "$node" "$(reboot_program)"
+            cp "$answer.out" "$work/seen$body"
+            # The reboot itself fails on a node that does not answer.
+            case $outcome in 0 | unreachable | unknown) ;; *) exit 1 ;; esac
+        ) && blocked='' || blocked="@inhibitors_unread($node)"
+        listed=$(awk 'sub(/^stopped /, "") { printf "%s%s", (count++ ? ", " : ""), $0 }' "$work/seen$body")
+        [ -z "$listed" ] || [ -n "$has_told" ] || say "  $node: @boot_starts($listed)"
+        listed=$(awk 'sub(/^inhibitor /, "") { printf "%s%s", (count++ ? ", " : ""), $0 }' "$work/seen$body")
+        [ -z "$listed" ] || blocked="@reboot_blocked($node, $listed)"
+        [ -n "$blocked" ] || return 0
+        now
+        if [ "$((now - blocked_since))" -ge "$1" ] || override_of inhibited; then break; fi
+        [ -n "$has_told" ] || say "  waiting: $blocked"
+        has_told=yes
+        goes_on && time_is_left || return 1
+        sleep 2
+    done
+    refuse inhibited "$blocked" "@see_inhibitors($node)"
+}

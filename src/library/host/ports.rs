@@ -1,0 +1,153 @@
+//! The ports on which a host listens.
+
+use std::ops::RangeInclusive;
+
+use super::{Difference, HostState, Watch, is_usual_daemon};
+
+/// Where Linux begins to hand out ports, unless it is tuned.
+const USUAL_EPHEMERAL: u16 = 32768;
+/// RPC services take any free UDP port of this range.
+const RESERVED: RangeInclusive<u16> = 600..=1023;
+
+#[derive(Debug, Clone)]
+pub(super) struct Port {
+    protocol: String,
+    number: u16,
+    is_public: bool,
+    /// The name of its process, and the control group of that. Either is empty if the login may not see it.
+    program: String,
+    group: String,
+}
+
+impl Port {
+    /// A raw or unbound socket has no number.
+    pub fn read(words: &[&str]) -> Option<Port> {
+        let [protocol, number, scope, rest @ ..] = words else {
+            return None;
+        };
+        let program = rest.first().and_then(|it| it.strip_prefix("program="));
+        Some(Port {
+            protocol: (*protocol).to_owned(),
+            number: number.parse().ok()?,
+            is_public: *scope == "public",
+            program: program.unwrap_or_default().to_owned(),
+            group: rest[usize::from(program.is_some())..].concat(),
+        })
+    }
+
+    fn name(&self) -> String {
+        format!("{}/{}", self.protocol, self.number)
+    }
+
+    fn is_served_by(&self, other: &Port) -> bool {
+        (&other.protocol, other.number) == (&self.protocol, self.number)
+            && (other.is_public || !self.is_public)
+    }
+
+    /// The id of the user whose service manager has started its process.
+    fn manager(&self) -> Option<&str> {
+        let mut parts = self.group.split('/');
+        parts.find_map(|it| it.strip_prefix("user@")?.strip_suffix(".service"))
+    }
+
+    /// The unit of its process.
+    fn owner(&self, host: &HostState) -> Option<String> {
+        let mut units = self
+            .group
+            .split('/')
+            .filter(|it| it.ends_with(".service") || it.ends_with(".socket"));
+        match self.manager() {
+            Some(id) => Some(format!("{}/{}", host.lingering.get(id)?, units.nth(1)?)),
+            None => units.next().map(str::to_owned),
+        }
+    }
+
+    /// Whether it ends with a login. A server that somebody has left running in a session does not.
+    fn is_of_session(&self, host: &HostState) -> bool {
+        if let Some(id) = self.manager() {
+            // `systemd-run` makes up such names.
+            return !host.lingering.contains_key(id) || self.group.contains("/run-");
+        }
+        let is_server = self.is_public && self.protocol == "tcp" && !self.program.starts_with("ssh");
+        self.group.contains("/user.slice/") && !is_server
+    }
+
+    /// Whether the kernel may have chosen its number.
+    fn may_be_random(&self, host: &HostState) -> bool {
+        host.ephemeral
+            .as_ref()
+            .is_some_and(|it| it.contains(&self.number))
+            || self.is_reserved()
+    }
+
+    fn is_reserved(&self) -> bool {
+        self.protocol == "udp" && RESERVED.contains(&self.number)
+    }
+}
+
+impl Watch<'_> {
+    pub(super) fn lost_ports(&self, now: &HostState) -> Vec<Difference> {
+        let before = self.before;
+        let missing = Vec::from_iter(
+            before
+                .ports
+                .iter()
+                .filter(|old| !now.ports.iter().any(|it| old.is_served_by(it))),
+        );
+        let lost = missing.iter().filter(|port| {
+            !self.is_excused(&port.name())
+                && !port.is_of_session(before)
+                && !self.has_moved(port, &missing, now)
+                && !self.is_of_client(port, now)
+                && self.must_listen(port, now)
+        });
+        lost.map(|it| Difference::Port(it.name())).collect()
+    }
+
+    /// Whether the kernel has chosen the port, as its owner shows by having a new one for each that it has lost.
+    fn has_moved(&self, port: &Port, missing: &[&Port], now: &HostState) -> bool {
+        let before = self.before;
+        let is_alike = |it: &&Port| {
+            it.protocol == port.protocol && it.may_be_random(before) && it.owner(before) == port.owner(before)
+        };
+        let count =
+            |ports: Vec<&Port>| std::collections::BTreeSet::from_iter(ports.iter().map(|it| it.number)).len();
+        let is_new = |it: &&Port| before.ports.iter().all(|old| old.name() != it.name());
+        let new = count(now.ports.iter().filter(is_alike).filter(is_new).collect());
+        port.may_be_random(before) && new >= count(missing.iter().copied().filter(is_alike).collect())
+    }
+
+    /// A client's socket for UDP, or a helper's on the loopback, looks like a server's, and opens only when it is needed.
+    /// It is taken for one if it belongs to the operating system, or if its owner serves on another port.
+    fn is_of_client(&self, port: &Port, now: &HostState) -> bool {
+        let is_high = port.may_be_random(self.before) && port.number >= USUAL_EPHEMERAL;
+        if !(is_high || port.is_reserved()) || (port.protocol == "tcp" && port.is_public) {
+            return false;
+        }
+        let Some(owner) = port.owner(self.before) else {
+            return true;
+        };
+        is_usual_daemon(&owner) || now.ports.iter().any(|it| it.owner(now).as_ref() == Some(&owner))
+    }
+
+    fn must_listen(&self, port: &Port, now: &HostState) -> bool {
+        if !port.program.is_empty() && self.is_excused(&port.program) {
+            return false;
+        }
+        // Containers and single processes have no service of their own.
+        let Some(owner) = port.owner(self.before) else {
+            return !self.expects_fewer_ports;
+        };
+        let Some(was) = self.before.unit(&owner) else {
+            return !self.is_excused(&owner);
+        };
+        // An engine holds the ports that its containers publish, and Pacemaker those of its agents.
+        if (self.expects_fewer_ports && was.get("Delegate") == "yes") || owner == "pacemaker.service" {
+            return false;
+        }
+        let may_be_idle = was.is_on_demand() && !was.is_behind_socket() && !now.runs(&owner);
+        self.before.steady_units().any(|it| it.name() == was.name())
+            && !self.is_unit_excused(was, now)
+            && !may_be_idle
+    }
+}

@@ -1,0 +1,111 @@
+//! Whether a unit has stayed up since the work has started it.
+
+use super::HostState;
+
+const LAUNCHED: &str = "InactiveExitTimestampMonotonic";
+
+/// What a look at such a unit shows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Health {
+    Running,
+    /// It has failed, or systemd has restarted it.
+    Crashed,
+    /// It has stopped without an error, and nothing says that it should.
+    Ended,
+    /// There is nothing to watch: it was never started, or is no daemon.
+    Settled,
+    Unknown,
+}
+
+/// What is known of a unit from before a look.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct RestartedUnit {
+    crashes: u64,
+    /// Whether it ran before the work, so that it is meant to run.
+    has_run: bool,
+    /// When it had last been started before the command, which may not have reached it.
+    former_launch: Option<String>,
+    /// When it became active. Before version 235 systemd counts no crashes, so only that shows one.
+    active_since: Option<u64>,
+}
+
+impl RestartedUnit {
+    /// A unit that must run, and that has crashed so often. A restart sets that count back to 0.
+    pub fn running(crashes: u64) -> RestartedUnit {
+        RestartedUnit {
+            crashes,
+            has_run: true,
+            ..RestartedUnit::default()
+        }
+    }
+
+    /// A unit that a command is about to start or restart; `None` if the host cannot show it.
+    pub fn before_command(name: &str, before: &HostState) -> Option<RestartedUnit> {
+        let unit = before.unit(name)?;
+        Some(RestartedUnit {
+            has_run: unit.runs(),
+            former_launch: unit.0.get(LAUNCHED).cloned(),
+            ..RestartedUnit::default()
+        })
+    }
+
+    pub fn has_run(&self) -> bool {
+        self.has_run
+    }
+
+    /// The runbook has stopped it, so it had run.
+    pub fn expect_running(&mut self) {
+        (self.has_run, self.former_launch) = (true, None);
+    }
+
+    /// An earlier step has started it, so it counts even if this command leaves it alone.
+    pub fn keep_watching(&mut self) {
+        self.former_launch = None;
+    }
+
+    /// Returns whether it must run after the boot.
+    pub fn note_boot(&mut self) -> bool {
+        let has_run = self.has_run;
+        *self = RestartedUnit::running(0);
+        has_run
+    }
+
+    /// `is_stopped` says whether the runbook has stopped a unit.
+    pub fn look(&mut self, name: &str, now: &HostState, is_stopped: impl Fn(&str) -> bool) -> Health {
+        let Some(unit) = now.unit(name) else {
+            return Health::Unknown;
+        };
+        if !unit.is_starting() && self.former_launch.as_deref() == Some(unit.get(LAUNCHED)) {
+            return Health::Settled;
+        }
+        if unit.has_failed()
+            || unit.restarts() > self.crashes
+            || unit.get("SubState").starts_with("auto-restart")
+        {
+            return Health::Crashed;
+        }
+        self.crashes = unit.restarts();
+        if unit.is_starting() {
+            return Health::Running;
+        }
+        if unit.runs() && unit.is_service() {
+            let first = *self
+                .active_since
+                .get_or_insert(unit.started().unwrap_or_default());
+            let is_uncounted = unit.get("NRestarts").is_empty() && !unit.is_on_demand();
+            if is_uncounted && unit.started().is_some_and(|it| it != first) {
+                return Health::Crashed;
+            }
+            return Health::Running;
+        }
+        let may_end = unit.get("ActiveState") != "inactive"
+            || unit.get("Type") == "oneshot"
+            || unit.is_job()
+            || unit.is_on_demand()
+            || unit.needed().any(is_stopped);
+        if may_end || !(self.has_run || unit.is_enabled()) {
+            return Health::Settled;
+        }
+        Health::Ended
+    }
+}

@@ -1,0 +1,349 @@
+//! Looks again at the units that the work has restarted, also if no module knows them. A service can pass every wait, and
+//! crash while the run is on the next host.
+
+mod look;
+
+use std::cell::RefMut;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::comparison::read_host;
+use crate::check::meet;
+use crate::inventory::NodeName;
+use crate::journal::StepPlace;
+use crate::library::{HostState, RestartedUnit};
+use crate::plan::ServiceTarget;
+use crate::run::execution_context::{ExecutionContext, Interrupt};
+use crate::run::executor::Executor;
+use crate::shell::Ended;
+use crate::syntax::ServiceAction;
+pub(crate) use look::CRASH_LOOP;
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct WatchedUnits {
+    /// By host, and by the name of the unit or the key of the service.
+    all: BTreeMap<(NodeName, String), Watched>,
+    /// The units that commands have stopped, and not started again.
+    stopped: BTreeSet<(NodeName, String)>,
+}
+
+#[derive(Debug, Clone)]
+struct Watched {
+    name: String,
+    subject: Subject,
+    /// The names or patterns under which systemd knows it.
+    units: Vec<String>,
+    /// The step that has started it.
+    place: StepPlace,
+    as_root: bool,
+    since: Duration,
+    /// The last look holds until then.
+    fresh_until: Duration,
+    /// Whether its own host is working on it, so that other hosts must not judge it.
+    is_paused: bool,
+    /// Whether a later step may have switched its host off.
+    may_be_off: bool,
+}
+
+#[derive(Debug, Clone)]
+enum Subject {
+    /// Its own `status` tells, which also knows containers and instances.
+    Service(ServiceTarget),
+    Unit(RestartedUnit),
+}
+
+/// The units that a command is about to start, stop or restart.
+#[derive(Default)]
+pub(in crate::run) struct UnitChange {
+    ended: Ended,
+    launched: Vec<(String, RestartedUnit)>,
+    as_root: bool,
+}
+
+pub(in crate::run) struct CrashWatch<'r, 'w>(pub &'r Executor<'w>);
+
+impl Watched {
+    fn new(context: &ExecutionContext, name: String, subject: Subject, since: Duration) -> Watched {
+        Watched {
+            units: vec![name.clone()],
+            name,
+            subject,
+            place: StepPlace {
+                span: context.caller,
+                ..context.place()
+            },
+            as_root: context.as_root,
+            since,
+            fresh_until: Duration::ZERO,
+            is_paused: false,
+            may_be_off: false,
+        }
+    }
+
+    fn is_ended_by(&self, ended: &Ended) -> bool {
+        let is_interrupted = |unit: &str| ended.interrupted.iter().any(|it| meet(it, unit));
+        self.units
+            .iter()
+            .any(|unit| ended.has(unit, meet) || is_interrupted(unit))
+    }
+}
+
+impl CrashWatch<'_, '_> {
+    /// A simulated host has only what modules model.
+    pub fn applies(&self) -> bool {
+        !self.0.plan.inventory.is_simulated && !self.0.is_dry_run()
+    }
+
+    fn state(&self) -> RefMut<'_, WatchedUnits> {
+        RefMut::map(self.0.state.borrow_mut(), |it| &mut it.gate.watched)
+    }
+
+    /// Changes the units of a host, and forgets those for which `keep` says no.
+    fn retain(&self, node: &NodeName, mut keep: impl FnMut(&mut Watched) -> bool) {
+        let all = &mut self.state().all;
+        let own = all
+            .range((node.clone(), String::new())..)
+            .map(|(key, _)| key.clone());
+        for key in Vec::from_iter(own.take_while(|(at, _)| at == node)) {
+            if !all.get_mut(&key).is_some_and(&mut keep) {
+                all.remove(&key);
+            }
+        }
+    }
+
+    fn insert(&self, key: String, watched: Watched) {
+        let installation = &self.0.plan.inventory.installation;
+        if let Some(node) = watched.place.node.clone()
+            && !watched.units.iter().any(|it| installation.ignores(it))
+        {
+            self.state().all.insert((node, key), watched);
+        }
+    }
+
+    pub(super) fn add_unit(
+        &self,
+        context: &ExecutionContext,
+        name: String,
+        unit: RestartedUnit,
+        as_root: bool,
+    ) {
+        let watched = Watched::new(context, name.clone(), Subject::Unit(unit), self.0.now());
+        self.insert(name, Watched { as_root, ..watched });
+    }
+
+    /// Watches a service that has run since then. One that its `status` has not shown running may be a job.
+    pub(super) async fn add_service(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+        since: Duration,
+    ) {
+        let Some(node) = context.node() else { return };
+        for one in target.one_by_one() {
+            let may_be_job = {
+                let state = self.0.state.borrow();
+                state.last_seen(&one.full_key(), node) == Some(false)
+                    || (state.stopped.was_found(&one, node) && !self.0.plan.declares_unit(&one.service))
+            };
+            if let Some(watched) = self.watch_of(context, &one, since).await.filter(|_| !may_be_job) {
+                self.insert(one.full_key(), watched);
+            }
+        }
+    }
+
+    /// Watches a service that has not come back, in case a `try` catches that and nothing repairs it.
+    pub async fn add_failed_service(&self, context: &ExecutionContext, target: &ServiceTarget) {
+        for one in target.one_by_one() {
+            if let Some(watched) = self.watch_of(context, &one, self.0.now()).await {
+                self.insert(
+                    one.full_key(),
+                    Watched {
+                        is_paused: true,
+                        ..watched
+                    },
+                );
+            }
+        }
+    }
+
+    async fn watch_of(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+        since: Duration,
+    ) -> Option<Watched> {
+        if !self.applies() || !self.0.plan.watches_for_crashes(&target.service) {
+            return None;
+        }
+        let services = self.0.services();
+        let stop = Box::pin(services.action_command(context, target, ServiceAction::Stop))
+            .await
+            .ok()?;
+        Some(Watched {
+            units: Ended::by([stop.as_str()]).interrupted,
+            ..Watched::new(context, target.name(), Subject::Service(target.clone()), since)
+        })
+    }
+
+    /// A service goes down on purpose. The other units of its host stay watched.
+    pub fn forget_service(&self, node: &NodeName, target: &ServiceTarget) {
+        if !self.applies() {
+            return;
+        }
+        let unit = self
+            .0
+            .plan
+            .program
+            .settings
+            .unit(&target.service.module, &target.service.name);
+        let keys = Vec::from_iter(target.one_by_one().iter().map(ServiceTarget::full_key));
+        self.retain(node, |watched| match &watched.subject {
+            Subject::Service(it) if it.is_same_service(target) => {
+                !(it.names_all() || target.names_all() || keys.contains(&it.full_key()))
+            }
+            Subject::Service(_) => true,
+            Subject::Unit(_) => {
+                !unit.is_some_and(|it| it.is_managed_as(watched.name.trim_end_matches(".service")))
+            }
+        });
+    }
+
+    /// The same for the units that the command of a service names.
+    pub fn forget_units(&self, node: &NodeName, command: &str) {
+        if self.applies() {
+            self.note_stops(node, &Ended::by([command]));
+        }
+    }
+
+    fn note_stops(&self, node: &NodeName, ended: &Ended) {
+        self.retain(node, |it| !it.is_ended_by(ended));
+        let stopped = &mut self.state().stopped;
+        stopped.extend(ended.interrupted.iter().map(|it| (node.clone(), it.clone())));
+        for unit in &ended.launched {
+            stopped.remove(&(node.clone(), unit.clone()));
+        }
+    }
+
+    /// Checks the other hosts if a command interrupts a unit, and reads the units that it starts.
+    pub async fn before_command(
+        &self,
+        context: &ExecutionContext,
+        ended: Ended,
+    ) -> Result<UnitChange, Interrupt> {
+        let Some(node) = context.node() else {
+            return Ok(UnitChange::default());
+        };
+        if !ended.interrupted.is_empty() {
+            self.check(context).await?;
+        }
+        let mut change = UnitChange {
+            ended,
+            launched: Vec::new(),
+            as_root: context.as_root,
+        };
+        let names = Vec::from_iter(change.ended.launched.iter().map(String::as_str));
+        let (there, command) = (context.further("its units"), HostState::command_for(&names));
+        if !self.0.may_probe(&there, node, &command) {
+            let running = names
+                .iter()
+                .map(|it| ((*it).to_owned(), RestartedUnit::running(0)));
+            change.launched.extend(running);
+        } else if !names.is_empty() {
+            let (reply, as_root) = read_host(self.0, &there, command).await;
+            let before = super::comparison::read(&reply).unwrap_or_default();
+            change.as_root = as_root;
+            for name in names {
+                let Some(mut unit) = RestartedUnit::before_command(name, &before) else {
+                    continue;
+                };
+                if self.state().stopped.contains(&(node.clone(), name.to_owned())) {
+                    unit.expect_running();
+                }
+                change.launched.push((name.to_owned(), unit));
+            }
+        }
+        self.retain(node, |it| {
+            it.is_paused |= it.is_ended_by(&change.ended);
+            true
+        });
+        Ok(change)
+    }
+
+    /// After a failure, only a unit that ran before is watched: a `try` may expect the others to fail.
+    pub fn after_command(&self, context: &ExecutionContext, change: UnitChange, has_failed: bool) {
+        let Some(node) = context.node() else { return };
+        let stopped = |it: &Watched| it.units.iter().any(|unit| change.ended.has(unit, meet));
+        let mut earlier = BTreeSet::new();
+        self.retain(node, |it| {
+            // A condition may have kept the command from a unit, which then stays under its earlier watch.
+            if it.is_ended_by(&change.ended) {
+                it.is_paused = false;
+            }
+            if !stopped(it) {
+                earlier.insert(it.name.clone());
+            }
+            !stopped(it)
+        });
+        for unit in change
+            .ended
+            .interrupted
+            .iter()
+            .filter(|it| change.ended.has(it, meet))
+        {
+            self.state().stopped.insert((node.clone(), unit.clone()));
+        }
+        for (name, mut unit) in change.launched {
+            self.state().stopped.remove(&(node.clone(), name.clone()));
+            if earlier.contains(&name) {
+                unit.keep_watching();
+            }
+            if !has_failed || unit.has_run() {
+                let watched = Watched::new(context, name.clone(), Subject::Unit(unit), self.0.now());
+                self.insert(
+                    name,
+                    Watched {
+                        as_root: change.as_root,
+                        is_paused: has_failed,
+                        ..watched
+                    },
+                );
+            }
+        }
+    }
+
+    /// A boot sets systemd's counts back. What the run has restarted before must come up again.
+    pub fn note_boot(&self, node: &NodeName) {
+        let now = self.0.now();
+        self.retain(node, |it| {
+            it.since = now;
+            match &mut it.subject {
+                Subject::Unit(unit) => unit.note_boot(),
+                Subject::Service(_) => true,
+            }
+        });
+    }
+
+    /// A person, or a command that cuts its connection, may switch a host off.
+    pub fn allow_silence(&self) {
+        self.state().all.values_mut().for_each(|it| it.may_be_off = true);
+    }
+
+    /// In an outage, services crash for want of their peers.
+    pub fn forget_all(&self) {
+        self.state().all.clear();
+    }
+
+    pub fn forget_host(&self, node: &NodeName) {
+        self.retain(node, |_| false);
+    }
+
+    /// The block of a host has ended. If it has failed, the summary says so, and the runbook decides whether to go on.
+    pub fn end_block(&self, context: &ExecutionContext, has_failed: bool) {
+        let Some(node) = context.node() else { return };
+        self.retain(node, |it| {
+            let is_own = it.place.path.is_in(&context.path);
+            it.is_paused &= !is_own;
+            !(is_own && has_failed)
+        });
+    }
+}

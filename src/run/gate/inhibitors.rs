@@ -1,0 +1,73 @@
+//! What a host says against its reboot. systemd lets root reboot in spite of `systemd-inhibit`, up to version 256.
+
+use std::time::Duration;
+
+use crate::evaluate::Reply;
+use crate::journal::EventKind;
+use crate::library::BEFORE_REBOOT_PROGRAM;
+use crate::messages;
+use crate::plan::INHIBITOR_PATIENCE;
+use crate::run::execution_context::{ExecutionContext, Interrupt};
+use crate::run::executor::Executor;
+use crate::run::gate::overrides::Overrides;
+use crate::run::progress::Progress;
+use crate::value::{CommandLine, Privilege};
+
+/// The name for `--override`.
+pub(crate) const INHIBITED: &str = "inhibited";
+
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+/// Waits until no program blocks a shutdown, and says which stopped services the boot will start.
+pub(in crate::run) async fn await_inhibitors(
+    run: &Executor<'_>,
+    context: &ExecutionContext,
+) -> Result<(), Interrupt> {
+    let (node, there) = (run.current_node(context)?, context.further("before the reboot"));
+    let command = CommandLine::from_quoted(format!(": look for inhibitors\n{}", *BEFORE_REBOOT_PROGRAM));
+    let command = command.with_privilege(Privilege::Exempt);
+    let note = |text| {
+        run.record(EventKind::Note {
+            place: context.place(),
+            text,
+        })
+    };
+    let patience = run.options.timeout.unwrap_or(INHIBITOR_PATIENCE);
+    let (mut progress, mut has_told) = (
+        Progress::new(run, &there, "nothing blocks the reboot", patience),
+        false,
+    );
+    while !run.plan.inventory.is_simulated && run.may_probe(&there, node, &command) {
+        // The reboot itself fails on a host that does not answer.
+        let Reply::Ran { status, output, .. } = run.probe_status(&there, node, command.clone()).await else {
+            break;
+        };
+        let listed = |kind| Vec::from_iter(output.lines().filter_map(|it| it.strip_prefix(kind))).join(", ");
+        let (blocking, stopped) = (listed("inhibitor "), listed("stopped "));
+        if !has_told && !stopped.is_empty() {
+            note(messages::boot_starts(&stopped));
+        }
+        let why = match (status, blocking.is_empty()) {
+            (0, true) => break,
+            (_, false) => messages::reboot_blocked(node, &blocking),
+            (_, true) => messages::inhibitors_unread(node),
+        };
+        if progress.is_over() || Overrides(&run.options.overrides).allows(INHIBITED, Some(node)) {
+            progress.end(false);
+            return run.refuse(context, INHIBITED, why, Some(messages::see_inhibitors(node)));
+        }
+        if !std::mem::replace(&mut has_told, true) {
+            note(format!(
+                "{why}; a run waits up to {}",
+                crate::value::write_duration(patience)
+            ));
+        }
+        if run.is_dry_run() {
+            break;
+        }
+        run.check_deadline(context)?;
+        progress.pause(LOOK_EVERY, why).await?;
+    }
+    progress.end(true);
+    Ok(())
+}

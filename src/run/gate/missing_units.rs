@@ -1,0 +1,98 @@
+//! Starts the units that ran before the work, and that nothing else would start before the host is compared.
+
+use super::Baseline;
+use super::comparison::{Comparison, LOOK_EVERY, with_user};
+use crate::library::{Difference, HostState, Watch};
+use crate::run::act::Act;
+use crate::run::execution_context::{ExecutionContext, Interrupt};
+use crate::run::progress::Progress;
+use crate::value::{CommandLine, quote};
+
+impl Comparison<'_, '_> {
+    /// Starts the services that ran without being enabled.
+    pub async fn after_reboot(&self) -> Result<(), Interrupt> {
+        let Some(baseline) = self.baseline() else {
+            return Ok(());
+        };
+        if let Some(before) = baseline.state.as_deref() {
+            let there = self.context.further("not enabled at boot");
+            self.start(
+                &there,
+                &baseline,
+                before.started_by_hand().collect(),
+                |now, unit| !now.runs(unit),
+            )
+            .await?;
+        }
+        self.start_behind_sockets(&baseline).await?;
+        if let Some(baseline) = self.run.state.borrow_mut().gate.baselines.get_mut(self.node) {
+            baseline.has_new_login = true;
+        }
+        Ok(())
+    }
+
+    /// Does what the next client would do. Only that shows whether a service behind a socket can still start.
+    pub(super) async fn start_behind_sockets(&self, baseline: &Baseline) -> Result<(), Interrupt> {
+        let there = self.context.further("behind sockets");
+        match baseline.state.as_deref() {
+            Some(before)
+                if self
+                    .run
+                    .may_probe(&there, self.node, &HostState::command(Some(before))) =>
+            {
+                self.start(
+                    &there,
+                    baseline,
+                    before.behind_sockets().collect(),
+                    HostState::is_idle,
+                )
+                .await
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Units may keep their data on any mount, so those come first.
+    async fn start(
+        &self,
+        there: &ExecutionContext,
+        baseline: &Baseline,
+        mut units: Vec<&str>,
+        is_due: fn(&HostState, &str) -> bool,
+    ) -> Result<(), Interrupt> {
+        let Some(before) = baseline.state.as_deref() else {
+            return Ok(());
+        };
+        let ended = self.ended(baseline);
+        let excuse = |name: &str| self.excuse(name, &ended);
+        units.retain(|it| excuse(it).is_none());
+        let mut watch = Watch::new(before, &excuse);
+        let mut progress = Progress::new(self.run, there, "its mounts are back", self.patience());
+        while !units.is_empty() {
+            let now = self.read_again(there, baseline).await.unwrap_or_default();
+            units.retain(|it| is_due(&now, it));
+            match watch
+                .look(&now)
+                .into_iter()
+                .find(|it| matches!(it, Difference::Mount(_)))
+            {
+                None => break,
+                Some(_) if progress.is_over() => units.clear(),
+                Some(mount) => progress.pause(LOOK_EVERY, mount.to_string()).await?,
+            }
+        }
+        progress.end(true);
+        if units.is_empty() {
+            return Ok(());
+        }
+        let words = Vec::from_iter(units.iter().map(|it| quote(it)));
+        let command = CommandLine::from_quoted(format!("systemctl start --no-block {}", words.join(" ")));
+        let mut act = Act::new(
+            format!("start {}", units.join(" ")),
+            with_user(command, baseline.as_root),
+        );
+        // The comparison reports a unit that does not start.
+        act.ok = (0..256).collect();
+        self.run.carry_out(there, &act).await.map(drop)
+    }
+}
