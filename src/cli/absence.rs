@@ -42,7 +42,7 @@ pub(super) fn run_errand(flags: &HostFlags, length: Option<Duration>, color: Col
         }
         let ready = prepare(flags, length, flags.dry_run, color)?;
         let is_final = flags.dry_run || ready.project.is_simulated() || is_nested(ready.project.inventory());
-        let errand = ready.options.stop_requested.errand.get().cloned();
+        let errand = ready.environment.errand.get().cloned();
         let exit = carry_out(&options, color, ready)?;
         match (exit, errand) {
             (Exit::Run(0), Some(Errand::TakeOut(Absence { host, until, .. })))
@@ -76,7 +76,12 @@ fn wait_for_gate(flags: &HostFlags, ready: &Ready, deadline: SystemTime) -> Resu
     let (project, mut told) = (&ready.project, String::new());
     while SystemTime::now() < deadline && !project.is_simulated() && !is_nested(project.inventory()) {
         let connection = flags.ssh.connection(false);
-        let obstacle = find_obstacle(project, &ready.plan, &ready.options, connection)?;
+        let obstacle = find_obstacle(
+            project,
+            &ready.plan,
+            (&ready.options, &ready.environment),
+            connection,
+        )?;
         let Some(obstacle) = obstacle else { break };
         if obstacle.kind == RunFailureKind::Interrupted {
             return Err(Stop::Reported(Exit::Run(obstacle.kind.exit_code())));
@@ -147,7 +152,7 @@ fn prepare(flags: &HostFlags, length: Option<Duration>, dry_run: bool, color: Co
             })
         }
     };
-    drop(ready.options.stop_requested.errand.set(errand));
+    drop(ready.environment.errand.set(errand));
     Ok(ready)
 }
 

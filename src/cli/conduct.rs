@@ -21,8 +21,9 @@ use crate::report::{
     Detail, Direction, ErrorsOnly, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName, TransferReport,
 };
 use crate::run::{Ending, RunOptions};
+use crate::run::{Parking, RunEnvironment};
 use crate::simulator::PassedOver;
-use crate::transport::{Answers, Listener, Notifier, Parking, Passthrough, Screen, Terminal};
+use crate::transport::{Answers, Listener, Notifier, Passthrough, Screen, Terminal};
 
 /// A runbook that is ready to be carried out.
 pub(super) struct Ready {
@@ -32,6 +33,7 @@ pub(super) struct Ready {
     pub plan: Plan,
     /// How.
     pub options: RunOptions,
+    pub environment: RunEnvironment,
     /// Answers given beforehand.
     pub answers: Answers,
     /// What is wrong with it, and overridden.
@@ -110,6 +112,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         project,
         plan,
         options,
+        environment,
         answers,
         dropped,
         journaled,
@@ -129,7 +132,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     let pause_file = journaled
         .as_ref()
         .map(|it| pause_file(it.journal.borrow().whole().folder(), &it.name()));
-    options.stop_requested.parking.replace(Parking {
+    environment.parking.replace(Parking {
         pause_file,
         ..window.parking()
     });
@@ -177,20 +180,20 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     let output = Output::new(stream, "the report");
     let mut report = open_report(report_options, color, &project, output, view, name);
     let connected = (&setting, report_options.passthrough.clone());
-    let ended = project.run_connected(&plan, &options, connected, &mut report);
+    let ended = project.run_connected(&plan, (&options, &environment), connected, &mut report);
     let passed_over = setting.passed_over.take();
     // What it still holds is printed before anything else is said.
     drop(report);
     drop(setting);
     if let Some(notifier) = notifier.and_then(Rc::into_inner) {
-        tell_end(notifier, &ended, options.stop_requested.has_parked.get());
+        tell_end(notifier, &ended, environment.has_parked.get());
     }
     let told = journaled.filter(|_| !options.dry_run).map(|journaled| {
         close_journaled(
             journaled,
             // `take-out` is repeated instead, and a resume would lack the input.
             Some(&again).filter(|_| {
-                options.stop_requested.errand.get().is_none()
+                environment.errand.get().is_none()
                     && report_options
                         .passthrough
                         .as_ref()
@@ -205,7 +208,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     // A report of files has named the cause, and the user wrote no runbook to point to.
     let is_of_files = is_human && matches!(report_options.subject, Subject::Files(_));
     if let Some(failure) = ending.failure.as_ref().filter(|_| !is_of_files) {
-        say(&project.render_run_failure(failure, &options, style));
+        say(&project.render_run_failure(failure, &environment, style));
     }
     tell_passed_over(&passed_over);
     if let Some(told) = &told {

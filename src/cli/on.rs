@@ -14,6 +14,7 @@ use crate::driver::{PARENT_CLUSTER, ROLLING_TITLE, Setting};
 use crate::inventory::{ALL_NODES, NodeSet};
 use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
 use crate::report::NodeAnswers;
+use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::shell::{CommandText, find_disruptions, has_lossy_pipe, read_command};
 use crate::transport::{Answers, PIPED_INPUT};
@@ -91,6 +92,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
     let (project, plan) = (prepared.project, prepared.plan);
     if !flags.is_for_people() {
         let ready = Ready {
+            environment: RunEnvironment::default(),
             project,
             plan,
             options,
@@ -109,7 +111,12 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
             say(&format!("\r{count} of {all} nodes"));
         }
     });
-    let ended = project.run_connected(&plan, &options, (&setting, pipes.passthrough()), &mut answers);
+    let ended = project.run_connected(
+        &plan,
+        (&options, &RunEnvironment::default()),
+        (&setting, pipes.passthrough()),
+        &mut answers,
+    );
     if is_live {
         say("\r\u{1b}[K");
     }
@@ -168,7 +175,7 @@ fn act(
         let is_attended = flags.is_for_people() && asks_on_failure(flags.yes, &run.report);
         ready.options.asks_on_failure = ready.journaled.is_some() && is_attended;
     } else if flags.fanout != Some(1) {
-        drop(ready.options.stop_requested.together.set(nodes));
+        drop(ready.environment.together.set(nodes));
     }
     let mut options = report_options(flags, pipes);
     if pipes.is_streaming() {

@@ -20,6 +20,7 @@ use crate::journal::{Account, RunState};
 use crate::plan::{Plan, Step, StepKind};
 use crate::project::{limit_of_remaining, read_limit};
 use crate::report::neutralise_text;
+use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::transport::{Answers, StepPath};
 use crate::value::{CommandLine, quote, write_duration};
@@ -126,6 +127,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     // A correction in quorate itself can add a step, such as one that `--limit` used to skip.
     journaled.may_pass_over |= flags.accept_changes;
     let ready = Ready {
+        environment: RunEnvironment::default(),
         project,
         plan,
         options,

@@ -12,6 +12,7 @@ use crate::driver::ask_person;
 use crate::messages;
 use crate::plan::Plan;
 use crate::project::{InventoryChoice, Project};
+use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::transport::{Answers, Question, QuestionKind, StepPath};
 
@@ -81,6 +82,7 @@ pub(super) fn prepare_opened(
         }
     };
     Ok(Ready {
+        environment: RunEnvironment::default(),
         project,
         plan,
         options,

@@ -14,8 +14,9 @@ use crate::journal::{Event, RunFailure, RunFailureKind};
 use crate::lock::{AbsenceBoard, Sighting, find_holder};
 use crate::plan::{Plan, StepKind, steps_within};
 use crate::project::{Project, ProjectError};
+use crate::run::RunEnvironment;
 use crate::run::RunOptions;
-use crate::transport::{SshTransport, StopRequest, Terminal, Transport};
+use crate::transport::{SshTransport, Terminal, Transport};
 
 /// Tells a quorate that a command of `on --rolling --locally` has started which cluster its parent has locked.
 pub(crate) const PARENT_CLUSTER: &str = "QUORATE_ROLLING";
@@ -24,7 +25,7 @@ pub(crate) const PARENT_CLUSTER: &str = "QUORATE_ROLLING";
 pub(crate) async fn read_absences(
     plan: &Plan,
     transport: &dyn Transport,
-    shared: &StopRequest,
+    shared: &RunEnvironment,
     is_glance: bool,
 ) {
     let (program, errand) = (&plan.program, shared.errand.get().map(|it| it.host()));
@@ -78,7 +79,7 @@ pub(super) async fn lock_holder(inventory: &Inventory, transport: &SshTransport)
 pub(crate) fn find_obstacle(
     project: &Project,
     plan: &Plan,
-    options: &RunOptions,
+    (options, environment): (&RunOptions, &RunEnvironment),
     connection: ConnectionOptions,
 ) -> Result<Option<RunFailure>, ProjectError> {
     let look = async |transport: &SshTransport| lock_holder(&plan.inventory, transport).await;
@@ -90,16 +91,19 @@ pub(crate) fn find_obstacle(
             ..refuse_nested(&plan.inventory)
         }));
     }
-    let mut shared = StopRequest::default();
-    (shared.errand, shared.is_silent) = (options.stop_requested.errand.clone(), true);
+    let trial = RunEnvironment {
+        errand: environment.errand.clone(),
+        is_silent: true,
+        ..RunEnvironment::default()
+    };
     let options = RunOptions {
-        stop_requested: Rc::new(shared),
+        stop_requested: Rc::default(),
         ..options.clone()
     };
-    let ending = project.run(
+    let ending = project.run_connected(
         plan,
-        &options,
-        &Setting::plain(connection),
+        (&options, &trial),
+        (&Setting::plain(connection), None),
         &mut Vec::<Event>::new(),
     )?;
     Ok(ending.failure)

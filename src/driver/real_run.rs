@@ -11,6 +11,7 @@ use crate::inventory::NodeSet;
 use crate::journal::{Event, EventKind, Recorder};
 use crate::plan::Plan;
 use crate::report::neutralise_text;
+use crate::run::RunEnvironment;
 use crate::run::{Ending, Inspector, RunOptions};
 use crate::transport::{Clock, DryTransport, Io, Person, SshTransport, Terminal, Transport};
 
@@ -25,6 +26,7 @@ pub(crate) struct RealRun<'r> {
     pub clock: &'r dyn Clock,
     pub person: &'r dyn Person,
     pub terminal: &'r Terminal,
+    pub environment: &'r RunEnvironment,
     pub lock: Option<&'r RunLock<'r>>,
     /// Whether it resumes a run that has already changed something. Then the check for this machine was made
     /// at its start, and the next step may be the very one that takes this machine down.
@@ -81,7 +83,7 @@ impl RealRun<'_> {
                 .block_on(check_installation(plan, options, self.transport)),
         };
         let work = async {
-            let shared = &options.stop_requested;
+            let shared = self.environment;
             if plan.needs_jump_hosts() {
                 shared.jump_hosts.replace(self.transport.jump_hosts().await);
             }
@@ -95,7 +97,7 @@ impl RealRun<'_> {
                         .tell(&neutralise_text(&format!("note: {} {}", it.host, it.describe())));
                 }
             }
-            with_renewals(plan, io, options, walk(io, options, &mut recorder)).await
+            with_renewals(plan, io, (options, shared), walk(io, options, &mut recorder)).await
         };
         let ended = match misfit {
             Some(failure) => {
@@ -138,13 +140,18 @@ impl RealRun<'_> {
 
 /// Renews the silences of the hosts that are out while `work` goes on. A step can take longer than any silence. The journal
 /// does not record this, so a resume has nothing to replay.
-async fn with_renewals<T>(plan: &Plan, io: Io<'_>, options: &RunOptions, work: impl Future<Output = T>) -> T {
+async fn with_renewals<T>(
+    plan: &Plan,
+    io: Io<'_>,
+    (options, environment): (&RunOptions, &RunEnvironment),
+    work: impl Future<Output = T>,
+) -> T {
     let renew = async {
         let steps = plan.renewals();
         // The silence of `take-out` ends on time.
-        while !steps.is_empty() && !options.dry_run && options.stop_requested.errand.get().is_none() {
+        while !steps.is_empty() && !options.dry_run && environment.errand.get().is_none() {
             io.clock.sleep(RENEW_EVERY).await;
-            let hosts = options.stop_requested.silenced.lock().await;
+            let hosts = environment.silenced.lock().await;
             for host in hosts.iter() {
                 Inspector::with(plan, io.transport, io.clock, async |it| {
                     it.attempt(host, &steps).await

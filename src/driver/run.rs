@@ -18,7 +18,7 @@ use crate::lock::{HolderKind, NoticeBoard};
 use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
 use crate::report::neutralise_text;
-use crate::run::{Ending, JournalOptions, RunOptions, run_journaled, run_plan};
+use crate::run::{Ending, JournalOptions, RunEnvironment, RunOptions, run_in, run_journaled_in};
 use crate::simulator::SimulatedCluster;
 use crate::transport::{
     Answer, Answers, FailureDialog, InTurn, Io, Passthrough, Person, Question, SshTransport, SteadyClock,
@@ -38,14 +38,19 @@ impl Project {
         setting: &Setting,
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
-        self.run_connected(plan, options, (setting, None), recorder)
+        self.run_connected(
+            plan,
+            (options, &RunEnvironment::default()),
+            (setting, None),
+            recorder,
+        )
     }
 
     /// The same, with one command connected to the standard streams.
     pub(crate) fn run_connected(
         &self,
         plan: &Plan,
-        options: &RunOptions,
+        (options, environment): (&RunOptions, &RunEnvironment),
         (setting, passthrough): (&Setting, Option<Arc<Passthrough>>),
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
@@ -74,11 +79,15 @@ impl Project {
             neutralise: neutralise_text,
         };
         let person = InTurn::new(setting.answers.clone(), dialog);
-        let _ = options.stop_requested.terminal.set(setting.terminal.clone());
+        let _ = environment.terminal.set(setting.terminal.clone());
         match (self.shape(), transport) {
-            (_, Some(transport)) => {
-                self.run_for_real(plan, options, &person, (setting, &transport), recorder)
-            }
+            (_, Some(transport)) => self.run_for_real(
+                plan,
+                (options, environment),
+                &person,
+                (setting, &transport),
+                recorder,
+            ),
             (shape, None) => {
                 let shape = shape.expect("only a simulated cluster has no transport");
                 let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
@@ -95,6 +104,7 @@ impl Project {
                     runtime: &runtime,
                     signals: &mut signals,
                     terminal: &setting.terminal,
+                    environment,
                     session_state: None,
                 };
                 let ending = run.carry_out(plan, options, Box::new(person), &mut recorder);
@@ -112,7 +122,7 @@ impl Project {
     fn run_for_real(
         &self,
         plan: &Plan,
-        options: &RunOptions,
+        (options, environment): (&RunOptions, &RunEnvironment),
         person: &InTurn,
         (setting, transport): (&Setting, &SshTransport),
         recorder: &mut dyn Recorder,
@@ -123,9 +133,9 @@ impl Project {
         let inventory = &plan.inventory;
         let clock = SystemClock::new();
         let steady = SteadyClock::new();
-        let (shared, mut wishes) = (&options.stop_requested, setting.lock.clone());
-        shared.is_degraded.set(wishes.degraded.is_some());
-        if shared.errand.get().is_some() && !options.dry_run {
+        let mut wishes = setting.lock.clone();
+        environment.is_degraded.set(wishes.degraded.is_some());
+        if environment.errand.get().is_some() && !options.dry_run {
             let holder = runtime.block_on(lock_holder(inventory, transport));
             wishes.former_run = holder.as_ref().and_then(killed_errand);
         }
@@ -137,18 +147,19 @@ impl Project {
             clock: &clock,
             person,
             terminal,
+            environment,
             lock: lock.as_ref(),
             has_begun: setting.has_begun(),
         };
         let note = |event: &Event| self.keep(setting, event);
         let ended = run.carry_out(plan, options, recorder, note, async |io, options, recorder| {
-            let announcement = match shared.is_silent {
+            let announcement = match environment.is_silent {
                 true => None,
                 false => self.announce(plan, setting, transport).await?,
             };
             let Some(announcement) = announcement else {
                 return self
-                    .walk(plan, io, options, setting, lock.as_ref(), recorder)
+                    .walk(plan, io, (options, environment), setting, lock.as_ref(), recorder)
                     .await;
             };
             if let Err(failure) = announcement
@@ -162,11 +173,20 @@ impl Project {
                 return Ok(ending);
             }
             if options.dry_run {
-                return self.walk(plan, io, options, setting, None, recorder).await;
+                return self
+                    .walk(plan, io, (options, environment), setting, None, recorder)
+                    .await;
             }
             let mut recorder = Announcing::new(recorder, &announcement);
             announcement
-                .accompany(self.walk(plan, io, options, setting, lock.as_ref(), &mut recorder))
+                .accompany(self.walk(
+                    plan,
+                    io,
+                    (options, environment),
+                    setting,
+                    lock.as_ref(),
+                    &mut recorder,
+                ))
                 .await
         });
         if let (Ok(ending), Some(run)) = (&ended, &setting.lock.former_run)
@@ -225,14 +245,14 @@ impl Project {
         &self,
         plan: &Plan,
         io: Io<'_>,
-        options: &RunOptions,
+        (options, environment): (&RunOptions, &RunEnvironment),
         setting: &Setting,
         lock: Option<&RunLock<'_>>,
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
         let Some(journal) = &setting.journaled else {
             let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
-            return Ok(run_plan(plan, io, options, &mut recorder).await);
+            return Ok(run_in(plan, io, (options, environment), None, &mut recorder).await);
         };
         let journal_options = JournalOptions {
             journal: &**journal,
@@ -247,7 +267,7 @@ impl Project {
             let what = finding.happening();
             self.keep(setting, &Event { at, what });
         }
-        let went = run_journaled(plan, io, options, journal_options, recorder).await?;
+        let went = run_journaled_in(plan, io, (options, environment), journal_options, recorder).await?;
         let name = journal.borrow().name().to_owned();
         Ok(went.ending(&name))
     }

@@ -1,6 +1,6 @@
 use std::future::{Future, poll_fn};
 use std::io::Write;
-use std::pin::{Pin, pin};
+use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use tokio::runtime::Runtime;
 use super::signals::{InFlight, Signals, run_with_signals};
 use crate::journal::Recorder;
 use crate::plan::Plan;
-use crate::run::{Ending, RunOptions, SessionState, run_plan, run_statement};
+use crate::run::{Ending, RunEnvironment, RunOptions, SessionState, run_in};
 use crate::simulator::SimulatedCluster;
 use crate::transport::{
     Answer, Clock, Decision, DryTransport, Failure, Io, Person, Question, SystemClock, Terminal, Transport,
@@ -26,6 +26,7 @@ pub(crate) struct SimulatedRun<'r> {
     pub runtime: &'r Runtime,
     pub signals: &'r mut Signals,
     pub terminal: &'r Terminal,
+    pub environment: &'r RunEnvironment,
     /// What earlier lines have left, of a line of a session; a runbook begins without.
     pub session_state: Option<&'r SessionState>,
 }
@@ -40,7 +41,7 @@ impl SimulatedRun<'_> {
         recorder: &mut dyn Recorder,
     ) -> Ending {
         self.cluster.learn(&plan.program, &plan.inventory);
-        self.cluster.serve(&options.stop_requested);
+        self.cluster.serve(&self.environment.simulation);
         let (transport, clock) = (self.cluster.transport(), self.cluster.clock());
         let person = self.cluster.person(person);
         let dry = DryTransport::new(&transport);
@@ -51,10 +52,13 @@ impl SimulatedRun<'_> {
             person: &person,
         };
         let mut recorder = InFlight::new(recorder);
-        let walk: Pin<Box<dyn Future<Output = Ending>>> = match self.session_state {
-            Some(state) => Box::pin(run_statement(plan, io, options, state, &mut recorder)),
-            None => Box::pin(run_plan(plan, io, options, &mut recorder)),
-        };
+        let walk = Box::pin(run_in(
+            plan,
+            io,
+            (options, self.environment),
+            self.session_state,
+            &mut recorder,
+        ));
         let walk = hear_signals(self.runtime, walk);
         let walk = run_with_signals(walk, self.signals, &options.stop_requested, self.terminal);
         match self.cluster.block_on(walk) {

@@ -21,6 +21,7 @@ use crate::journal::{Event, EventKind, Recorder, RunFailure};
 use crate::plan::resolve::{Command, Part, Role, Scope};
 use crate::plan::{NodeLimit, Plan, Step, StepId, StepKind};
 use crate::preview::{Hosts, PreviewBuilder, condition_comment};
+use crate::run::RunEnvironment;
 use crate::run::{RunOptions, SessionState, StepObserver, run_observed};
 use crate::simulator::SimulatedCluster;
 use crate::syntax::{Expression, Mode, OnOption, ServiceAction, SimpleWord, Test, find_all};
@@ -81,7 +82,8 @@ pub(crate) fn write_listing(
     });
     cluster.learn(&simulated.program, &simulated.inventory);
     cluster.drop_password();
-    cluster.serve(&request.options.stop_requested);
+    let environment = RunEnvironment::default();
+    cluster.serve(&environment.simulation);
     let person = cluster.person(Box::new(Answers {
         yes: true,
         simulated: true,
@@ -96,7 +98,7 @@ pub(crate) fn write_listing(
     let ending = cluster.block_on(run_observed(
         simulated,
         io,
-        request.options,
+        (request.options, &environment),
         request.session,
         observer,
     ));

@@ -15,7 +15,7 @@ use crate::inventory::Revision;
 use crate::journal::RunFailure;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
-use crate::run::RunOptions;
+use crate::run::RunEnvironment;
 use crate::simulator::Shape;
 use crate::syntax::report_unread_blocks;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
@@ -292,14 +292,14 @@ impl Project {
         self.render_failure_from(failure, None, style)
     }
 
-    /// The same for a run with these options: a failure inside a module points to the runbook's line first.
+    /// The same for a run in this environment: a failure inside a module points to the runbook's line first.
     pub(crate) fn render_run_failure(
         &self,
         failure: &RunFailure,
-        options: &RunOptions,
+        environment: &RunEnvironment,
         style: Style,
     ) -> String {
-        let callers = options.stop_requested.callers.borrow();
+        let callers = environment.callers.borrow();
         self.render_failure_from(failure, callers.find(failure.at, failure.node.as_ref()), style)
     }
 

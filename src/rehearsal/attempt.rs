@@ -26,7 +26,8 @@ use crate::inventory::NodeSet;
 use crate::journal::{Entry, Event, JournalStore, MemoryPages, Resumption};
 use crate::plan::Plan;
 use crate::run::{
-    Ending, EvaluationCache, JournalOptions, Override, RunOptions, RunOutcome, StepCache, run_journaled,
+    Ending, EvaluationCache, JournalOptions, Override, RunEnvironment, RunOptions, RunOutcome, StepCache,
+    run_journaled_in,
 };
 use crate::simulator::{Inspection, PassedOver, SimulatedCluster};
 use crate::transport::{Clock, Io};
@@ -307,12 +308,13 @@ pub(super) fn walk(
         watch: None,
     };
     let options = scene.options(start, step_cache);
-    injector.cluster.serve(&options.stop_requested);
+    let environment = RunEnvironment::default();
+    injector.cluster.serve(&environment.simulation);
     let going = async {
-        let mut walk = pin!(run_journaled(
+        let mut walk = pin!(run_journaled_in(
             scene.plan,
             io,
-            &options,
+            (&options, &environment),
             journal_options,
             &mut listener
         ));

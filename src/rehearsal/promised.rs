@@ -9,7 +9,7 @@ use crate::check::conventions::{AS_USUAL, HEALTHY};
 use crate::diagnostic::Spanned;
 use crate::guard::Budget;
 use crate::plan::{Plan, Step, StepId, StepKind, describe_step, domain_of};
-use crate::run::{RunOptions, run_plan};
+use crate::run::{RunEnvironment, RunOptions, run_in};
 use crate::simulator::SimulatedCluster;
 use crate::syntax::{Arguments, GuardCall, Test};
 use crate::transport::{Answers, Clock, Io};
@@ -133,11 +133,12 @@ impl Promised {
             person: &person,
         };
         let options = RunOptions::default();
-        other.serve(&options.stop_requested);
+        let environment = RunEnvironment::default();
+        other.serve(&environment.simulation);
         let mut listener = Listener::default();
         let ending = other.block_on(async {
             clock.sleep(after).await;
-            run_plan(&self.plan, io, &options, &mut listener).await
+            run_in(&self.plan, io, (&options, &environment), None, &mut listener).await
         });
         cluster.note_passed_over(&other);
         ending.failure.map(|failure| failure.message)

@@ -12,6 +12,7 @@ use crate::project::{
     Project, ValueFiles, ask_for_value, check_overrides, drop_overridden, missing_parameters,
 };
 use crate::report::{Detail, LiveReport, ReportStyle};
+use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::transport::{Answers, InTurn};
 use crate::value::Type;
@@ -62,6 +63,7 @@ impl Conversation {
                 return Ok(USAGE);
             }
         };
+        let environment = RunEnvironment::default();
         let options = RunOptions {
             overrides,
             keeps_evidence: false,
@@ -83,12 +85,12 @@ impl Conversation {
             .at_run()
             .by_phases();
         let mut recorder = WithOverridden::new(Box::new(report), dropped);
-        let ending = self
-            .session
-            .run_runbook(&plan, &options, Box::new(person), &mut recorder);
+        let ending =
+            self.session
+                .run_runbook_in(&plan, (&options, &environment), Box::new(person), &mut recorder);
         drop(recorder);
         if let Some(failure) = &ending.failure {
-            write_out(&project.render_run_failure(failure, &options, self.style()));
+            write_out(&project.render_run_failure(failure, &environment, self.style()));
         }
         Ok(ending.exit_code)
     }

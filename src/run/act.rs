@@ -505,7 +505,7 @@ impl Executor<'_> {
                 Err(context.fail(RunFailureKind::Failed, message))
             }
             Err(TransportError::Unknown { why, .. })
-                if context.path.is_leaving() && self.options.stop_requested.is_unattended() =>
+                if context.path.is_leaving() && self.environment.is_unattended() =>
             {
                 Err(context.fail(
                     RunFailureKind::Interrupted,

@@ -2,6 +2,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::RunEnvironment;
 use super::RunOptions;
 use super::execution_context::ExecutionContext;
 use super::executor::Executor;
@@ -83,8 +84,18 @@ pub async fn status(
     session: &SessionState,
     watched: &[WatchedGuard],
 ) -> ClusterStatus {
+    status_in(plan, io, (options, &RunEnvironment::default()), session, watched).await
+}
+
+pub(crate) async fn status_in(
+    plan: &Plan,
+    io: Io<'_>,
+    (options, environment): (&RunOptions, &RunEnvironment),
+    session: &SessionState,
+    watched: &[WatchedGuard],
+) -> ClusterStatus {
     let mut nobody: Vec<Event> = Vec::new();
-    let executor = Executor::new(plan, io, options, session, &mut nobody);
+    let executor = Executor::new(plan, io, (options, environment), session, &mut nobody);
     let context = ExecutionContext::default();
     let found = executor
         .measured(&context, |evaluator, _| look(&executor, evaluator, watched))
@@ -107,8 +118,8 @@ pub async fn status(
 /// which nodes do not answer. Nothing is changed.
 pub async fn survey(plan: &Plan, io: Io<'_>, options: &RunOptions, facts: &[&str]) -> Sight {
     let mut nobody: Vec<Event> = Vec::new();
-    let session = SessionState::default();
-    let executor = Executor::new(plan, io, options, &session, &mut nobody);
+    let (session, environment) = (SessionState::default(), RunEnvironment::default());
+    let executor = Executor::new(plan, io, (options, &environment), &session, &mut nobody);
     let found = executor
         .measured(&ExecutionContext::default(), |evaluator, _| see(evaluator, facts))
         .await;

@@ -7,7 +7,6 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::Mutex;
 
-use super::RunOptions;
 use super::cleanup::{Cleanups, Due, ErrandState};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
@@ -25,6 +24,7 @@ use super::session_state::SessionState;
 use super::state::State;
 use super::step_cache::CacheCursor;
 use super::step_observer::StepObserver;
+use super::{RunEnvironment, RunOptions};
 use crate::check::Origin;
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame, Memo};
@@ -42,6 +42,7 @@ pub(super) struct Executor<'w> {
     pub plan: &'w Plan,
     pub io: Io<'w>,
     pub options: &'w RunOptions,
+    pub environment: &'w RunEnvironment,
     pub limit: NodeLimit,
     pub state: &'w RefCell<State>,
     pub recorder: RefCell<&'w mut dyn Recorder>,
@@ -80,7 +81,7 @@ impl<'w> Executor<'w> {
     pub fn new(
         plan: &'w Plan,
         io: Io<'w>,
-        options: &'w RunOptions,
+        (options, environment): (&'w RunOptions, &'w RunEnvironment),
         session: &'w SessionState,
         recorder: &'w mut dyn Recorder,
     ) -> Executor<'w> {
@@ -88,6 +89,7 @@ impl<'w> Executor<'w> {
             plan,
             io,
             options,
+            environment,
             limit: NodeLimit::new(plan, options.limit.as_ref()),
             state: &session.state,
             recorder: RefCell::new(recorder),
@@ -98,7 +100,7 @@ impl<'w> Executor<'w> {
             resume: Resume::default(),
             unguarded: RefCell::default(),
             began: io.clock.now(),
-            pace: Pace::new(options.stop_requested.parking.borrow().time_left()),
+            pace: Pace::new(environment.parking.borrow().time_left()),
             noted: RefCell::default(),
             to_recover: RecoveryState::default(),
             memo: options.memo.clone().unwrap_or_default(),
@@ -313,7 +315,7 @@ impl Executor<'_> {
                     Err(interrupt) => {
                         self.end_reading(context);
                         if let Interrupt::RunFailure(failure) = &interrupt {
-                            let mut callers = self.options.stop_requested.callers.borrow_mut();
+                            let mut callers = self.environment.callers.borrow_mut();
                             callers.record(failure.at, failure.node.as_ref(), path, context.caller);
                         }
                         let has_own_failure = step.kind.bodies().is_empty();

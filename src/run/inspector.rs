@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
+use super::RunEnvironment;
 use super::RunOptions;
 use super::cluster_status::{Needs, value_of, verdict_of};
 use super::execution_context::ExecutionContext;
@@ -85,7 +86,7 @@ impl Inspector<'_> {
         inspect(&Inspector(Executor::new(
             plan,
             io,
-            &options,
+            (&options, &RunEnvironment::default()),
             &session,
             &mut events,
         )))
@@ -100,7 +101,7 @@ impl Inspector<'_> {
 
     /// Counts these hosts as down from now on.
     pub fn count_as_out(&self, absences: Absences) {
-        self.0.options.stop_requested.absences.replace(absences);
+        self.0.environment.absences.replace(absences);
     }
 
     /// Takes steps on a node, and ignores how they end.

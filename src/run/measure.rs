@@ -365,7 +365,7 @@ impl Executor<'_> {
     }
 
     pub(super) fn is_simulation(&self) -> bool {
-        self.options.stop_requested.simulation.borrow().is_some()
+        self.environment.simulation.borrow().is_some()
     }
 
     /// A context in which to measure `written`. In a simulation, it notes output that only a real host can give.
@@ -383,13 +383,13 @@ impl Executor<'_> {
     /// Takes it that the user's own list of members would show who is really down.
     pub(super) fn assume_members(&self, service: &str, rows: &Spanned<Expression>) -> NodeSet {
         self.note_not_judged(describe(&rows.node));
-        let simulation = self.options.stop_requested.simulation.borrow();
+        let simulation = self.environment.simulation.borrow();
         let missing = simulation.as_ref().map(|it| it.missing_members(service));
         missing.unwrap_or_default()
     }
 
     pub(super) fn note_not_judged(&self, condition: String) {
-        if let Some(simulation) = &*self.options.stop_requested.simulation.borrow() {
+        if let Some(simulation) = &*self.environment.simulation.borrow() {
             simulation.note_not_judged(condition);
         }
     }

@@ -3,7 +3,7 @@
 //! The walk spawns nothing: nodes in hand are futures polled together on one thread, so a
 //! simulated cluster can drive the same walk on virtual time.
 //!
-//! `gate/` decides whether a host may go down, `rollout/` which host comes next, and `resume/` what a journal still
+//! `gate/` decides whether a host may go down and when it is back, `rollout/` which host comes next, and `resume/` what a journal still
 //! says about the cluster.
 //!
 //! A node that holds one of these locks takes only those below it:
@@ -15,11 +15,13 @@
 //! 5. `Executor::dependents_lock`.
 
 mod act;
+mod callers;
 mod cleanup;
 mod cluster_status;
 mod command_effects;
 mod control;
 mod decide;
+mod environment;
 mod errand;
 mod evaluation_cache;
 mod execution_context;
@@ -59,7 +61,9 @@ mod wait;
 
 #[doc(hidden)]
 pub use crate::renamed::run::*;
+pub(crate) use cluster_status::status_in;
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey};
+pub(crate) use environment::{Parking, RunEnvironment};
 pub use evaluation_cache::EvaluationCache;
 pub(crate) use gate::comparison::HOST_DIFFERS;
 pub(crate) use gate::crash_watch::CRASH_LOOP;
@@ -69,12 +73,13 @@ pub(crate) use gate::overrides::{Overrides, budget_name};
 pub(crate) use inspector::{Inspector, MemberLog, SystemStatus};
 pub use options::{Ending, Override, RunOptions};
 pub use own_machine::{OWN_MACHINE, describe_own_machine, find_nodes_taken_down};
+pub(crate) use resume::journaled::run_journaled_in;
 pub use resume::journaled::{JournalOptions, RunOutcome, run_journaled};
 pub(crate) use resume::state_comparison::{RESUME_QUESTIONS, STATE_DIFFERS};
 pub(crate) use rollout::admission::{LEADER_FIRST, MEMBER_DOWN};
 pub(crate) use rollout::node_order::LEADER_DONE;
 pub use session_state::SessionState;
-pub(crate) use start::run_observed;
+pub(crate) use start::{run_in, run_observed};
 pub use start::{run_plan, run_statement};
 pub use step_cache::StepCache;
 pub(crate) use step_observer::StepObserver;

@@ -228,9 +228,7 @@ impl Recovery<'_, '_> {
     /// Whether the run ends although none of its work went wrong. After Ctrl-C, the person decides what to start.
     pub(super) fn is_cut_short(&self, failure: &RunFailure) -> bool {
         match failure.kind {
-            RunFailureKind::Interrupted | RunFailureKind::Declined => {
-                self.run.options.stop_requested.is_unattended()
-            }
+            RunFailureKind::Interrupted | RunFailureKind::Declined => self.run.environment.is_unattended(),
             RunFailureKind::Failed => {
                 let timed_out = self.run.to_recover.timed_out.borrow();
                 timed_out

@@ -1,5 +1,6 @@
 //! The ways to start a run, and what every run does first and last.
 
+use super::RunEnvironment;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use super::step_observer::StepObserver;
@@ -12,13 +13,13 @@ use crate::transport::{Io, StepPath};
 pub(crate) async fn run_observed(
     plan: &Plan,
     io: Io<'_>,
-    options: &RunOptions,
+    (options, environment): (&RunOptions, &RunEnvironment),
     session: Option<&SessionState>,
     (observer, recorder): (&dyn StepObserver, &mut dyn Recorder),
 ) -> Ending {
     let (is_runbook, session) = (session.is_none(), session.cloned().unwrap_or_default());
     let plan = &*plan.under_limit(options.limit.as_ref());
-    let mut executor = Executor::new(plan, io, options, &session, recorder);
+    let mut executor = Executor::new(plan, io, (options, environment), &session, recorder);
     (executor.is_runbook, executor.observer) = (is_runbook, Some(observer));
     run_executor(executor, &session).await
 }
@@ -27,11 +28,7 @@ pub(crate) async fn run_observed(
 ///
 /// An event is recorded before and after each act, so nothing in flight is ever forgotten.
 pub async fn run_plan(plan: &Plan, io: Io<'_>, options: &RunOptions, recorder: &mut dyn Recorder) -> Ending {
-    let session = SessionState::default();
-    let plan = &*plan.under_limit(options.limit.as_ref());
-    let mut executor = Executor::new(plan, io, options, &session, recorder);
-    executor.is_runbook = true;
-    run_executor(executor, &session).await
+    run_in(plan, io, (options, &RunEnvironment::default()), None, recorder).await
 }
 
 /// Carries out what a line of a session says, after what earlier lines have left in `session`.
@@ -44,9 +41,37 @@ pub async fn run_statement(
     session: &SessionState,
     recorder: &mut dyn Recorder,
 ) -> Ending {
-    let plan = &*plan.under_limit(options.limit.as_ref());
-    let executor = Executor::new(plan, io, options, session, recorder);
-    run_executor(executor, session).await
+    run_in(
+        plan,
+        io,
+        (options, &RunEnvironment::default()),
+        Some(session),
+        recorder,
+    )
+    .await
+}
+
+/// Carries out a runbook, or a line of a session.
+pub(crate) async fn run_in(
+    plan: &Plan,
+    io: Io<'_>,
+    (options, environment): (&RunOptions, &RunEnvironment),
+    session: Option<&SessionState>,
+    recorder: &mut dyn Recorder,
+) -> Ending {
+    let (plan, fresh) = (
+        &*plan.under_limit(options.limit.as_ref()),
+        SessionState::default(),
+    );
+    let mut executor = Executor::new(
+        plan,
+        io,
+        (options, environment),
+        session.unwrap_or(&fresh),
+        recorder,
+    );
+    executor.is_runbook = session.is_none();
+    run_executor(executor, session.unwrap_or(&fresh)).await
 }
 
 /// Carries out a plan from its beginning to its end.

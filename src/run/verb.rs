@@ -105,7 +105,7 @@ impl Executor<'_> {
 
     /// The hosts whose silences are renewed. Waits for a renewal that is under way.
     pub(super) async fn silenced_hosts(&self) -> MutexGuard<'_, NodeSet> {
-        unconstrained(self.options.stop_requested.silenced.lock()).await
+        unconstrained(self.environment.silenced.lock()).await
     }
 
     async fn host_of(

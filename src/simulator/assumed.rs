@@ -1,12 +1,13 @@
 //! What the simulator cannot know about a user's hosts, and what a real host would report about a command.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use super::SimulatedCluster;
 use super::world::World;
 use crate::inventory::NodeSet;
 use crate::library::OBSERVER_MARK;
-use crate::transport::{Simulation, StopRequest};
+use crate::transport::Simulation;
 
 /// Here a file that the simulator lacks really is missing.
 const MODELLED_FOLDERS: [&str; 6] = [
@@ -33,8 +34,8 @@ impl Simulation for SimulatedCluster {
 
 impl SimulatedCluster {
     /// Lets a run assume what this cluster cannot answer.
-    pub(crate) fn serve(&self, run: &StopRequest) {
-        run.simulation.replace(Some(Box::new(self.clone())));
+    pub(crate) fn serve(&self, simulation: &RefCell<Option<Box<dyn Simulation>>>) {
+        simulation.replace(Some(Box::new(self.clone())));
     }
 
     pub(super) fn processes(&self, host: usize) -> Processes {

@@ -5,7 +5,6 @@
 
 mod archive;
 mod backlog;
-mod callers;
 mod capture;
 mod clock;
 mod daemon;
@@ -56,7 +55,6 @@ pub use path::StepPath;
 pub(crate) use simulation::Simulation;
 pub use ssh::{SshOptions, SshTransport, ssh_words};
 pub(crate) use standard_input::StandardInput;
-pub(crate) use stop::Parking;
 pub use stop::StopRequest;
 pub use tee::{Listener, Tee};
 

@@ -1,37 +1,7 @@
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::Cell;
 use std::fmt;
-use std::io::IsTerminal;
-use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
 
-use tokio::sync::{Mutex, Notify};
-
-use super::callers::Callers;
-use super::{Simulation, Terminal};
-use crate::inventory::{Absences, Errand, NodeSet};
-
-/// When a run parks between two hosts.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Parking {
-    /// `--stop-after`
-    pub after_hosts: Option<usize>,
-    /// `--until`, and how the operator reads that time.
-    pub until: Option<(SystemTime, String)>,
-    /// `quorate pause` writes its reason into this file.
-    pub pause_file: Option<PathBuf>,
-}
-
-impl Parking {
-    /// Who has asked for a pause, and why.
-    pub fn pause(&self) -> Option<String> {
-        std::fs::read_to_string(self.pause_file.as_ref()?).ok()
-    }
-
-    pub fn time_left(&self) -> Option<Duration> {
-        let (until, _) = self.until.as_ref()?;
-        Some(until.duration_since(SystemTime::now()).unwrap_or_default())
-    }
-}
+use tokio::sync::Notify;
 
 /// What somebody has asked of a run from outside: to begin nothing more, and to end what only waits.
 #[derive(Default)]
@@ -43,29 +13,8 @@ pub struct StopRequest {
     /// Whether a signal has asked the program itself to end.
     is_terminated: Cell<bool>,
     terminated: Notify,
-    pub(crate) parking: RefCell<Parking>,
-    /// Whether the run has parked between two hosts.
-    pub(crate) has_parked: Cell<bool>,
-    /// Which lines of the runbook have led to the failures of the run.
-    pub(crate) callers: RefCell<Callers>,
-    /// The hosts that the run has silenced.
-    pub(crate) silenced: Mutex<NodeSet>,
-    /// The hosts through which ssh reaches other hosts.
-    pub(crate) jump_hosts: RefCell<NodeSet>,
-    /// The hosts that `take-out` has taken out.
-    pub(crate) absences: RefCell<Absences>,
-    pub(crate) errand: OnceCell<Errand>,
-    /// `--degraded-lock`
-    pub(crate) is_degraded: Cell<bool>,
-    /// The hosts of `quorate on --act`.
-    pub(crate) together: OnceCell<NodeSet>,
-    /// Whether the run is only a try, and prints no notes.
-    pub(crate) is_silent: bool,
     /// Whether the run neither shares readings nor overlaps waits.
     pub(crate) is_like_a_script: Cell<bool>,
-    pub(crate) terminal: OnceCell<Terminal>,
-    /// The cluster of a simulated run or a rehearsal.
-    pub(crate) simulation: RefCell<Option<Box<dyn Simulation>>>,
 }
 
 impl fmt::Debug for StopRequest {
@@ -82,16 +31,6 @@ impl StopRequest {
     #[doc(hidden)]
     pub fn probe_like_a_script(&self) {
         self.is_like_a_script.set(true);
-    }
-
-    /// Whether the terminal was closed or SIGTERM has come, so that nobody reads what the run leaves stopped.
-    pub(crate) fn is_unattended(&self) -> bool {
-        self.terminal.get().is_some_and(Terminal::has_gone)
-    }
-
-    /// Whether somebody at a terminal could answer a question.
-    pub(crate) fn is_attended(&self) -> bool {
-        self.terminal.get().is_some() && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
     }
 
     /// After SIGTERM or SIGHUP, a host that is still leaving is put back: a drain can be blocked for long.

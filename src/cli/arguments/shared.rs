@@ -7,7 +7,7 @@ use clap::{Args, ValueEnum};
 
 use crate::driver::{ConnectionOptions, LockOptions, read_until};
 use crate::project::{InventoryChoice, Project, ProjectError};
-use crate::transport::Parking;
+use crate::run::Parking;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum Format {

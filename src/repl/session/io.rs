@@ -22,7 +22,9 @@ use crate::journal::{
 use crate::lock::HolderKind;
 use crate::plan::Plan;
 use crate::project::ProjectError;
-use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard, run_statement, status};
+use crate::run::{
+    ClusterStatus, Ending, RunEnvironment, RunOptions, SessionState, WatchedGuard, run_in, status_in,
+};
 use crate::simulator::{PassedOver, Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{
     Answers, Clock, Io, Listener, Person, Purpose, Request, SshTransport, SteadyClock, SystemClock, Tee,
@@ -62,13 +64,13 @@ impl JournaledLine<'_> {
 async fn run_line(
     plan: &Plan,
     io: Io<'_>,
-    options: &RunOptions,
+    (options, environment): (&RunOptions, &RunEnvironment),
     session_state: &SessionState,
     journaled: Option<JournaledLine<'_>>,
     recorder: &mut dyn Recorder,
 ) -> Ending {
     let Some(journaled) = journaled else {
-        return run_statement(plan, io, options, session_state, recorder).await;
+        return run_in(plan, io, (options, environment), Some(session_state), recorder).await;
     };
     let stop = options.stop_requested.clone();
     let replaying = ReplayingIo::new(
@@ -85,7 +87,13 @@ async fn run_line(
         person: &replaying,
     };
     let mut recorder = JournalingRecorder::new(&replaying, recorder);
-    let walk = run_statement(plan, io, options, session_state, &mut recorder);
+    let walk = run_in(
+        plan,
+        io,
+        (options, environment),
+        Some(session_state),
+        &mut recorder,
+    );
     match replaying.drive(walk, false).await {
         ReplayOutcome::Ended(ending) => ending,
         ReplayOutcome::Settled(_) | ReplayOutcome::Diverged(_) => unreachable!("a line has no past"),
@@ -171,10 +179,15 @@ impl SessionIo {
         journaled: Option<JournaledLine<'_>>,
         recorder: &mut dyn Recorder,
     ) -> Ending {
+        let environment = &RunEnvironment::default();
         match &self.cluster {
-            Cluster::Simulated(..) => {
-                self.run_simulated(plan, options, Some(session_state), person, recorder)
-            }
+            Cluster::Simulated(..) => self.run_simulated(
+                plan,
+                (options, environment),
+                Some(session_state),
+                person,
+                recorder,
+            ),
             Cluster::Real(transport, clock, steady) => {
                 let transport = &**transport;
                 let lock = self
@@ -195,6 +208,7 @@ impl SessionIo {
                     clock,
                     person: &*person,
                     terminal: &self.terminal,
+                    environment,
                     lock: lock.as_ref(),
                     has_begun: false,
                 };
@@ -204,7 +218,17 @@ impl SessionIo {
                     }
                 };
                 let walk = async |io: Io<'_>, options: &RunOptions, recorder: &mut dyn Recorder| {
-                    Ok::<_, Infallible>(run_line(plan, io, options, session_state, journaled, recorder).await)
+                    Ok::<_, Infallible>(
+                        run_line(
+                            plan,
+                            io,
+                            (options, environment),
+                            session_state,
+                            journaled,
+                            recorder,
+                        )
+                        .await,
+                    )
                 };
                 let Ok(ending) = run.carry_out(plan, options, recorder, note, walk);
                 ending
@@ -220,7 +244,7 @@ impl SessionIo {
     pub fn run_simulated(
         &mut self,
         plan: &Plan,
-        options: &RunOptions,
+        (options, environment): (&RunOptions, &RunEnvironment),
         session_state: Option<&SessionState>,
         person: Box<dyn Person>,
         recorder: &mut dyn Recorder,
@@ -233,6 +257,7 @@ impl SessionIo {
             runtime: &self.runtime,
             signals: &mut self.signals,
             terminal: &self.terminal,
+            environment,
             session_state,
         };
         run.carry_out(plan, options, person, recorder)
@@ -331,9 +356,9 @@ async fn look(
         clock,
         person: &nobody,
     };
-    let options = RunOptions::default();
-    crate::driver::read_absences(plan, transport, &options.stop_requested, true).await;
-    status(plan, io, &options, session_state, watched).await
+    let (options, environment) = (RunOptions::default(), RunEnvironment::default());
+    crate::driver::read_absences(plan, transport, &environment, true).await;
+    status_in(plan, io, (&options, &environment), session_state, watched).await
 }
 
 /// What opens a shell on a node, for a person who wants to see for themselves.

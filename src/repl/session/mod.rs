@@ -37,6 +37,7 @@ use crate::library::Shipped;
 use crate::plan::{Plan, PlanError, lay_out_plan};
 use crate::project::read::find_shipped;
 use crate::project::{Project, ProjectError, read_text};
+use crate::run::RunEnvironment;
 use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard};
 use crate::simulator::PassedOver;
 use crate::transport::{Answers, Person};
@@ -245,7 +246,18 @@ impl Session {
         person: Box<dyn Person>,
         recorder: &mut dyn Recorder,
     ) -> Ending {
-        self.io.run_simulated(plan, options, None, person, recorder)
+        self.run_runbook_in(plan, (options, &RunEnvironment::default()), person, recorder)
+    }
+
+    pub(crate) fn run_runbook_in(
+        &mut self,
+        plan: &Plan,
+        (options, environment): (&RunOptions, &RunEnvironment),
+        person: Box<dyn Person>,
+        recorder: &mut dyn Recorder,
+    ) -> Ending {
+        self.io
+            .run_simulated(plan, (options, environment), None, person, recorder)
     }
 
     /// Shows what a plan would do; `options` hold every act back. What stands stays as it is.

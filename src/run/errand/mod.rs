@@ -38,7 +38,7 @@ pub(super) struct HostErrand<'c, 'w> {
 
 impl<'c, 'w> HostErrand<'c, 'w> {
     pub fn of(run: &'c Executor<'w>, context: &'c ExecutionContext) -> Option<Self> {
-        let errand = run.options.stop_requested.errand.get()?;
+        let errand = run.environment.errand.get()?;
         let node = errand.host();
         Some(HostErrand {
             run,
@@ -297,7 +297,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         };
         let nodes = self.absences().answered.clone();
         let stored = self.board().post(&record, &nodes).await;
-        let mut absences = self.run.options.stop_requested.absences.borrow_mut();
+        let mut absences = self.run.environment.absences.borrow_mut();
         absences.records.retain(|it| it.host != record.host);
         absences.records.push(record);
         absences.answered = stored;
@@ -307,7 +307,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     /// Fails unless so many nodes are enough to keep a record.
     fn require_majority(&self, count: usize) -> Result<(), Interrupt> {
         let nodes = self.board().nodes();
-        let needed = match self.run.options.stop_requested.is_degraded.get() {
+        let needed = match self.run.environment.is_degraded.get() {
             true => 1,
             false => nodes.len() / 2 + 1,
         };
@@ -338,7 +338,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     }
 
     fn absences(&self) -> std::cell::Ref<'_, crate::inventory::Absences> {
-        self.run.options.stop_requested.absences.borrow()
+        self.run.environment.absences.borrow()
     }
 
     /// The newest record of the host.

@@ -15,7 +15,7 @@ pub(in crate::run) struct Absent<'a, 'w>(pub &'a Executor<'w>);
 impl Absent<'_, '_> {
     /// A resume replays its steps as they were. `take-out` and `put-back` do not count their own host.
     pub fn hosts(&self) -> NodeSet {
-        let shared = &self.0.options.stop_requested;
+        let shared = self.0.environment;
         let (own, absences) = (shared.errand.get().map(|it| it.host()), shared.absences.borrow());
         let hosts = absences.out().map(|it| NodeName::from(it.host.as_str()));
         hosts
@@ -51,7 +51,7 @@ impl Absent<'_, '_> {
     }
 
     pub fn obstacle(&self, node: &NodeName) -> Option<Obstacle> {
-        let absences = self.0.options.stop_requested.absences.borrow();
+        let absences = self.0.environment.absences.borrow();
         let why = absences
             .of(node)
             .filter(|_| self.hosts().contains(node))?
@@ -67,7 +67,7 @@ impl Absent<'_, '_> {
     /// Refuses a step that would take down a host that is out.
     pub async fn refuse(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
         // The host may have been taken out since the interruption, and a replay does not see that.
-        let is_out = self.0.options.stop_requested.absences.borrow().of(node).is_some();
+        let is_out = self.0.environment.absences.borrow().of(node).is_some();
         if let Some(replay) = self
             .0
             .resume

@@ -229,7 +229,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             }
             set_unwell(true);
             // The end of the run would close the only way in, so a person is asked even with `--yes`.
-            let is_last_chance = fault.has_lost_login && self.run.options.stop_requested.is_attended();
+            let is_last_chance = fault.has_lost_login && self.run.environment.is_attended();
             let may_ask = self.run.options.asks_on_failure || is_last_chance;
             let details = if fault.has_lost_login {
                 format!("{}\n{STILL_CONNECTED}", fault.log)

@@ -18,7 +18,7 @@ pub(in crate::run) async fn check_together(
     run: &Executor<'_>,
     context: &ExecutionContext,
 ) -> Result<(), Interrupt> {
-    let Some(nodes) = run.options.stop_requested.together.get() else {
+    let Some(nodes) = run.environment.together.get() else {
         return Ok(());
     };
     let (services, context) = (services_at_stake(run), context.further("all hosts together"));

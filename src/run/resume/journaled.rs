@@ -6,6 +6,7 @@ use crate::journal::{
     ReplayingIo, RunFailure, RunFailureKind, StillUnknown, Watch, WithOverridden,
 };
 use crate::plan::Plan;
+use crate::run::RunEnvironment;
 use crate::run::executor::Executor;
 use crate::run::session_state::SessionState;
 use crate::run::start::run_executor;
@@ -56,6 +57,23 @@ pub async fn run_journaled(
     journal_options: JournalOptions<'_>,
     recorder: &mut dyn Recorder,
 ) -> Result<RunOutcome, JournalError> {
+    run_journaled_in(
+        plan,
+        io,
+        (options, &RunEnvironment::default()),
+        journal_options,
+        recorder,
+    )
+    .await
+}
+
+pub(crate) async fn run_journaled_in(
+    plan: &Plan,
+    io: Io<'_>,
+    (options, environment): (&RunOptions, &RunEnvironment),
+    journal_options: JournalOptions<'_>,
+    recorder: &mut dyn Recorder,
+) -> Result<RunOutcome, JournalError> {
     let plan = &*plan.under_limit(options.limit.as_ref());
     loop {
         let past = journal_options.journal.borrow().past()?;
@@ -87,7 +105,7 @@ pub async fn run_journaled(
         let journaled = JournalingRecorder::new(&replaying, told);
         let mut journaled = WithOverridden::new(Box::new(journaled), journal_options.overridden.to_vec());
         let session = SessionState::default();
-        let mut executor = Executor::new(plan, io, options, &session, &mut journaled);
+        let mut executor = Executor::new(plan, io, (options, environment), &session, &mut journaled);
         executor.is_runbook = true;
         executor.resume.comparison.is_due.set(past.is_resumed());
         executor.resume.replay = Some(&replaying.replay);

@@ -176,7 +176,7 @@ impl Executor<'_> {
             general,
             handed_over,
             one_at_a_time,
-            jump_hosts: self.options.stop_requested.jump_hosts.borrow().clone(),
+            jump_hosts: self.environment.jump_hosts.borrow().clone(),
         }
     }
 

@@ -287,7 +287,7 @@ impl Executor<'_> {
         let mut order = NodeOrder::new(on, options.skipped.clone());
         // Jump hosts follow the others, one at a time, but stay ahead of a leader.
         let alone = match self.plan.isolates_jump_hosts(on) {
-            true => self.options.stop_requested.jump_hosts.borrow().clone(),
+            true => self.environment.jump_hosts.borrow().clone(),
             false => NodeSet::default(),
         };
         while !left.is_empty() && !tally.is_closed(options) {

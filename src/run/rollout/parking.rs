@@ -54,7 +54,7 @@ impl Executor<'_> {
         if !context.turn.is_rollout || self.needs_no_work(node, &body) {
             return None;
         }
-        let parking = self.options.stop_requested.parking.borrow();
+        let parking = self.environment.parking.borrow();
         let hosts = parking
             .after_hosts
             .filter(|most| self.pace.started.get() >= *most);
@@ -103,7 +103,7 @@ impl Executor<'_> {
         if let Some(replay) = self.resume.replay() {
             replay.go_live(&context.path).await;
         }
-        self.options.stop_requested.has_parked.set(true);
+        self.environment.has_parked.set(true);
         RunFailure {
             kind: RunFailureKind::Parked,
             message: format!("parked before {next}: {reason}"),

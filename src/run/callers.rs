@@ -1,8 +1,8 @@
 //! Which line of the runbook has led to a failure inside a module.
 
-use super::StepPath;
 use crate::diagnostic::Span;
 use crate::inventory::NodeName;
+use crate::transport::StepPath;
 
 /// The line of the runbook behind each failure, by the failure's place and node.
 ///

@@ -1,0 +1,72 @@
+//! What a run shares with the command that has started it. `RunOptions` is a released type, so it can gain no field.
+
+use std::cell::{Cell, OnceCell, RefCell};
+use std::io::IsTerminal;
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use tokio::sync::Mutex;
+
+use super::callers::Callers;
+use crate::inventory::{Absences, Errand, NodeSet};
+use crate::transport::{Simulation, Terminal};
+
+/// When a run parks between two hosts.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Parking {
+    /// `--stop-after`
+    pub after_hosts: Option<usize>,
+    /// `--until`, and how the operator reads that time.
+    pub until: Option<(SystemTime, String)>,
+    /// `quorate pause` writes its reason into this file.
+    pub pause_file: Option<PathBuf>,
+}
+
+impl Parking {
+    /// Who has asked for a pause, and why.
+    pub fn pause(&self) -> Option<String> {
+        std::fs::read_to_string(self.pause_file.as_ref()?).ok()
+    }
+
+    pub fn time_left(&self) -> Option<Duration> {
+        let (until, _) = self.until.as_ref()?;
+        Some(until.duration_since(SystemTime::now()).unwrap_or_default())
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct RunEnvironment {
+    pub parking: RefCell<Parking>,
+    /// Whether the run has parked between two hosts.
+    pub has_parked: Cell<bool>,
+    /// Which lines of the runbook have led to the failures of the run.
+    pub callers: RefCell<Callers>,
+    /// The hosts that the run has silenced.
+    pub silenced: Mutex<NodeSet>,
+    /// The hosts through which ssh reaches other hosts.
+    pub jump_hosts: RefCell<NodeSet>,
+    /// The hosts that `take-out` has taken out.
+    pub absences: RefCell<Absences>,
+    pub errand: OnceCell<Errand>,
+    /// `--degraded-lock`
+    pub is_degraded: Cell<bool>,
+    /// The hosts of `quorate on --act`.
+    pub together: OnceCell<NodeSet>,
+    /// Whether the run is only a try, and prints no notes.
+    pub is_silent: bool,
+    pub terminal: OnceCell<Terminal>,
+    /// The cluster of a simulated run or a rehearsal.
+    pub simulation: RefCell<Option<Box<dyn Simulation>>>,
+}
+
+impl RunEnvironment {
+    /// Whether the terminal was closed or SIGTERM has come, so that nobody reads what the run leaves stopped.
+    pub fn is_unattended(&self) -> bool {
+        self.terminal.get().is_some_and(Terminal::has_gone)
+    }
+
+    /// Whether somebody at a terminal could answer a question.
+    pub fn is_attended(&self) -> bool {
+        self.terminal.get().is_some() && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+    }
+}
