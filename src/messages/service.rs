@@ -21,6 +21,7 @@ messages! {
     changing_state() = "starting or stopping";
     crashes(service, node) = "{service} has crashed on {node} since this run started it";
     unit_ended(service, node) = "{service} is not running on {node}, although this run started it";
+    still_starting(service, node) = "{service} has not finished starting on {node}";
     unit_unseen(service, node) = "cannot confirm that {service} has stayed up, because {node} does not answer";
     still_watching(service, node, time) = "watching {service} on {node} for {time} more, in case it crashes";
     reboot_blocked(node, programs) = "a reboot of {node} is blocked by {programs}";

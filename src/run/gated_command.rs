@@ -38,7 +38,7 @@ impl Executor<'_> {
                 .include(program.impact_of_text(call, text.as_str()));
         }
         let watch = self.gate().watch();
-        let is_watched = call.acts && watch.applies() && !context.is_hook && context.outage.is_none();
+        let is_watched = call.acts && watch.applies() && !context.is_hook;
         let ended = is_watched.then(text).and_then(Result::ok);
         let ended = ended.map(|text| program.ended_by(call, text.as_str()));
         let mut change = None;

@@ -32,7 +32,7 @@ impl Executor<'_> {
         };
         self.gate().watch().check(context).await?;
         self.question(context, question).await?;
-        self.gate().watch().forget_all();
+        self.gate().watch().begin_outage();
         let place = context.place();
         self.record(EventKind::Outage {
             place: place.clone(),

@@ -11,10 +11,12 @@ pub(crate) struct Ended {
     names: Vec<String>,
     processes: Vec<Killed>,
     started: Vec<String>,
-    /// The units that systemd was told to start or restart, and that have not been ended since.
+    /// The units that systemd was told to start or restart. A later command may have ended them, under a condition.
     pub launched: Vec<String>,
     /// The units that it was told to stop or restart, also as patterns.
     pub interrupted: Vec<String>,
+    /// The units that were disabled or masked. That stops none.
+    disabled: Vec<String>,
     /// Whether a package was removed. Nothing tells which units that had.
     pub has_removals: bool,
     /// Whether a container or a process is among them. No unit tells which ports those had.
@@ -45,9 +47,6 @@ impl Ended {
                     if names.is_empty() {
                         names.push(String::new());
                     }
-                    ended
-                        .launched
-                        .retain(|it| is_start || !names.iter().any(|name| name == bare(it)));
                     ended.note_units(words);
                     for list in [&mut ended.names, &mut ended.started, &mut containers] {
                         list.retain(|it| !names.contains(it));
@@ -76,6 +75,13 @@ impl Ended {
     fn note_units(&mut self, words: &[&str]) {
         let is_systemd = ["systemctl", "service"].contains(&own_name(words[0])) && !words.contains(&"--user");
         let Some((action, names)) = managed(words).filter(|_| is_systemd) else {
+            let names = changed_by(words).filter(|(is_start, _)| is_systemd && !is_start);
+            self.disabled.extend(
+                names
+                    .into_iter()
+                    .flat_map(|it| it.1)
+                    .map(|it| bare(it).to_owned()),
+            );
             return;
         };
         for name in names {
@@ -104,6 +110,12 @@ impl Ended {
         });
         let names = self.names.iter().map(String::as_str).chain(processes);
         names.filter(|name| !name.is_empty() && !self.started.iter().any(|it| it == name))
+    }
+
+    /// Whether a unit is ended only from the next boot on.
+    pub fn only_disables(&self, unit: &str) -> bool {
+        self.disabled.iter().any(|it| it == bare(unit))
+            && !self.interrupted.iter().any(|it| bare(it) == bare(unit))
     }
 
     /// `fits` says whether a name, as a command has written it, means the one in question.

@@ -136,6 +136,13 @@ impl Expander<'_> {
                 && !name.contains(['/', '$', ' '])
         };
         let gone = words(ended.names().filter(is_unit).collect());
+        let stopped = words(
+            ended
+                .names()
+                .filter(is_unit)
+                .filter(|it| !ended.only_disables(it))
+                .collect(),
+        );
         let mut all = Vec::new();
         if !interrupted.is_empty() {
             all.push(vec!["check_for_crashes".to_owned()]);
@@ -143,10 +150,10 @@ impl Expander<'_> {
         if !launched.is_empty() {
             all.push(vec![format!("note_units {launched}")]);
         }
-        if !interrupted.is_empty() || !gone.is_empty() {
+        if !interrupted.is_empty() || !stopped.is_empty() {
             all.push(vec![format!(
                 "forget_units {}",
-                format!("{interrupted} {gone}").trim()
+                format!("{interrupted} {stopped}").trim()
             )]);
         }
         if launched.is_empty() {
@@ -157,6 +164,9 @@ impl Expander<'_> {
         }
         if !gone.is_empty() {
             all.push(vec![format!("note_ended {gone}")]);
+        }
+        if ended.has_removals {
+            all.push(vec!["note_removal".to_owned()]);
         }
         match all.len() {
             1 => all.remove(0),

@@ -164,6 +164,11 @@ impl HostState {
             .age(self.uptime)
     }
 
+    /// The services and targets with which a unit goes down.
+    pub fn needed_by(&self, unit: &str) -> impl Iterator<Item = &str> {
+        self.unit(unit).into_iter().flat_map(Unit::needed)
+    }
+
     pub fn has_systemd(&self) -> bool {
         self.system.is_some()
     }

@@ -52,9 +52,14 @@ impl Mount {
         parts.position(|part| (part.len() == 64 && is_hex(part)) || (self.is_virtual && is_uuid(part)))
     }
 
-    /// Engines keep their containers in ENGINE/KIND/ID, and their volumes beside them.
+    /// Engines keep their containers in ENGINE/KIND/ID, and their volumes beside them. A folder of /var/lib has one owner.
     fn engine_folder(&self, path: &str) -> Option<String> {
         let depth = self.find_container_id(path)?.checked_sub(1)?;
+        let depth = if path.starts_with("/var/lib/") {
+            depth.min(4)
+        } else {
+            depth
+        };
         let folder = Vec::from_iter(path.split('/').take(depth)).join("/");
         // Everybody shares these.
         (depth > 2 && folder != "/var/lib").then(|| folder + "/")

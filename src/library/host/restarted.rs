@@ -8,6 +8,7 @@ const LAUNCHED: &str = "InactiveExitTimestampMonotonic";
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Health {
     Running,
+    Starting,
     /// It has failed, or systemd has restarted it.
     Crashed,
     /// It has stopped without an error, and nothing says that it should.
@@ -20,9 +21,12 @@ pub(crate) enum Health {
 /// What is known of a unit from before a look.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RestartedUnit {
-    crashes: u64,
+    /// `None` until the next look, where earlier crashes are expected.
+    crashes: Option<u64>,
     /// Whether it ran before the work, so that it is meant to run.
     has_run: bool,
+    /// Whether the runbook may have ended it, or never started it, so that only a crash counts.
+    may_end: bool,
     /// When it had last been started before the command, which may not have reached it.
     former_launch: Option<String>,
     /// When it became active. Before version 235 systemd counts no crashes, so only that shows one.
@@ -33,7 +37,7 @@ impl RestartedUnit {
     /// A unit that must run, and that has crashed so often. A restart sets that count back to 0.
     pub fn running(crashes: u64) -> RestartedUnit {
         RestartedUnit {
-            crashes,
+            crashes: Some(crashes),
             has_run: true,
             ..RestartedUnit::default()
         }
@@ -43,10 +47,28 @@ impl RestartedUnit {
     pub fn before_command(name: &str, before: &HostState) -> Option<RestartedUnit> {
         let unit = before.unit(name)?;
         Some(RestartedUnit {
+            crashes: Some(0),
             has_run: unit.runs(),
             former_launch: unit.0.get(LAUNCHED).cloned(),
             ..RestartedUnit::default()
         })
+    }
+
+    /// A unit of which nothing is known, not even that it exists.
+    pub fn unseen() -> RestartedUnit {
+        RestartedUnit {
+            may_end: true,
+            ..RestartedUnit::default()
+        }
+    }
+
+    pub fn allow_end(&mut self) {
+        self.may_end = true;
+    }
+
+    /// It may crash for want of its network or its peers. Only crashes after the next look count.
+    pub fn allow_crashes(&mut self) {
+        (self.crashes, self.active_since) = (None, None);
     }
 
     pub fn has_run(&self) -> bool {
@@ -65,28 +87,35 @@ impl RestartedUnit {
 
     /// Returns whether it must run after the boot.
     pub fn note_boot(&mut self) -> bool {
-        let has_run = self.has_run;
-        *self = RestartedUnit::running(0);
-        has_run
+        self.allow_crashes();
+        self.former_launch = None;
+        self.has_run && !self.may_end
     }
 
     /// `is_stopped` says whether the runbook has stopped a unit.
     pub fn look(&mut self, name: &str, now: &HostState, is_stopped: impl Fn(&str) -> bool) -> Health {
         let Some(unit) = now.unit(name) else {
-            return Health::Unknown;
+            return if self.may_end {
+                Health::Settled
+            } else {
+                Health::Unknown
+            };
         };
         if !unit.is_starting() && self.former_launch.as_deref() == Some(unit.get(LAUNCHED)) {
             return Health::Settled;
         }
         if unit.has_failed()
-            || unit.restarts() > self.crashes
+            || self.crashes.is_some_and(|it| unit.restarts() > it)
             || unit.get("SubState").starts_with("auto-restart")
         {
             return Health::Crashed;
         }
-        self.crashes = unit.restarts();
+        self.crashes = Some(unit.restarts());
+        if unit.get("Type") == "oneshot" || unit.is_job() {
+            return Health::Settled;
+        }
         if unit.is_starting() {
-            return Health::Running;
+            return Health::Starting;
         }
         if unit.runs() && unit.is_service() {
             let first = *self
@@ -98,9 +127,8 @@ impl RestartedUnit {
             }
             return Health::Running;
         }
-        let may_end = unit.get("ActiveState") != "inactive"
-            || unit.get("Type") == "oneshot"
-            || unit.is_job()
+        let may_end = self.may_end
+            || unit.get("ActiveState") != "inactive"
             || unit.is_on_demand()
             || unit.needed().any(is_stopped);
         if may_end || !(self.has_run || unit.is_enabled()) {

@@ -70,13 +70,13 @@ unit Id=own.service;ActiveState=active;FragmentPath=/etc/systemd/system/own.serv
 
 #[test]
 fn restarted_unit_must_stay_up_unless_it_is_no_daemon() {
-    use Health::{Crashed, Ended, Running, Settled};
+    use Health::{Crashed, Ended, Running, Settled, Starting};
     let (ran, idle) = ("ActiveState=active", "ActiveState=inactive");
     for (before, looks, health) in [
         (ran, &["ActiveState=active;NRestarts=0"][..], Running),
         (ran, &["ActiveState=active;NRestarts=1"], Crashed),
         (ran, &["ActiveState=activating;SubState=auto-restart"], Crashed),
-        (ran, &["ActiveState=inactive;Job=7"], Running),
+        (ran, &["ActiveState=inactive;Job=7"], Starting),
         (ran, &["ActiveState=failed"], Crashed),
         (ran, &["ActiveState=inactive"], Ended),
         (ran, &["ActiveState=inactive;TriggeredBy=a.socket"], Settled),

@@ -39,6 +39,8 @@ fi
     cibadmin --query --scope resources | sed -n '/ name="directory"/ { s/.* value="\([^"]*\)".*/\1/; s/ /\\040/g; s/^/by agent /p; }'
     cat /proc/self/mountinfo && echo whole
 } 2>/dev/null | awk '
+    # The root of a container tells where its engine keeps the volumes.
+    function has_id(text,    parts, at) { for (at = split(text, parts, "/"); at; at--) if (length(parts[at]) == 64) return 1 }
     $1 == "by" { if ($3 != "/") sub(/\/+$/, "", $3); maker[$3] = $2; next }
     $1 == "whole" { is_whole = 1; next }
     {
@@ -55,7 +57,7 @@ fi
             if (type[at] == "squashfs" || is_automatic) continue
             # The interfaces of the kernel, the state of this boot, and what containers and logins mount.
             if (by == "" && (path[at] ~ /^\/(proc|sys|dev|run|snap)(\/|$)/ || type[at] == "nsfs" || is_personal[at] ||
-                (type[at] == "overlay" && path[at] != "/" && path[at] !~ /[0-9a-f]\/merged$/))) continue
+                (type[at] == "overlay" && path[at] != "/" && !has_id(path[at])))) continue
             inside = (root[up] == "/" ? "" : root[up]) substr(path[at], path[up] == "/" ? 1 : length(path[up]) + 1)
             if (by == "" && up && device[up] == device[at] && inside == root[at] && mode[at] == mode[up]) by = "self"
             print "mount", mode[at], path[at], type[at], by

@@ -55,7 +55,8 @@ list() {
 all_units() {
     can_ask || return 0
     list "$@" || exit 1
-    for user in $(ls /var/lib/systemd/linger 2>/dev/null); do
+    lingering=$(ls /var/lib/systemd/linger 2>/dev/null)
+    for user in $lingering; do
         uid=$(id -u -- "$user" 2>/dev/null) || continue
         echo "linger $uid $user"
         # Only root and the user see this socket.

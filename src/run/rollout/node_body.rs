@@ -10,6 +10,7 @@ use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::run::gate::comparison::Comparison;
 use crate::run::resume::left_out::LEFT_OUT;
+use crate::syntax::OnOption;
 use crate::value::Value;
 
 impl Executor<'_> {
@@ -75,8 +76,15 @@ impl Executor<'_> {
         if outcome.is_err() {
             Box::pin(self.recovery().count_late_returns(&node)).await;
         }
-        let has_failed = matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)));
-        self.gate().watch().end_block(&skipped, has_failed);
+        let is_tolerating = on
+            .options
+            .iter()
+            .any(|it| matches!(it.node, OnOption::Tolerating(_)));
+        match &outcome {
+            Ok(_) | Err(Interrupt::Skipped(_)) => self.gate().watch().end_block(&skipped),
+            Err(Interrupt::RunFailure(_)) if !is_tolerating => {}
+            Err(_) => self.gate().watch().forget_block(&skipped),
+        }
         if is_left_out && outcome.is_err() {
             outcome = Err(Interrupt::GivenUp(LEFT_OUT.to_owned()));
         }

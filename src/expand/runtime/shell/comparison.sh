@@ -29,14 +29,16 @@ release_host() {
 
 # Prints what has become of the units since `read_host`: a verdict, a unit, its crashes, its start and some words.
 list_differences() {
-    awk '
+    has_removals=0
+    [ ! -e "$work/removed.$node" ] || has_removals=1
+    awk -v has_removals="$has_removals" '
         NR == FNR && $1 == "@" { boot = $2; has_manager = $3 != "-"; next }
         NR == FNR { was[$1] = $2; sort[$1] = $3; crashes[$1] = $4; start[$1] = $6; next }
         $1 == "@" { is_new_boot = $2 != boot; is_booting = $3 ~ /initializing|starting/; next }
         {
             is_seen[$1] = 1; ran = was[$1] == "running" && sort[$1] ~ /enabled|plain|demand/
             if ($2 == "failed" && $3 != "passing" && has_manager && was[$1] !~ /failed|looping/) print (is_booting ? "wait" : "fault"), $1, $4, $6, "has failed"
-            else if (!ran || ($2 == "idle" && sort[$1] == "demand")) next
+            else if (!ran || ($2 == "idle" && sort[$1] == "demand") || ($2 == "missing" && has_removals)) next
             else if ($4 + 0 >= (is_new_boot ? 0 : crashes[$1]) + 3) print "fault", $1, $4, $6, "keeps crashing"
             else if ($2 == "starting" || $2 == "looping") print "wait", $1, $4, $6, "has not finished starting"
             else if ($2 != "running") print (is_booting ? "wait" : "gone"), $1, $4, $6, "no longer runs"
@@ -44,12 +46,10 @@ list_differences() {
         }
         END { for (unit in was) if (!(unit in is_seen) && was[unit] == "running" && sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "no longer runs" }
     ' "$work/units.$node" "$work/units_now.$node" | sort | while read -r verdict unit rest; do
-        if is_listed_unit "$work/ignored.$node" "$unit" || is_listed_unit "$work/ended.$node" "$unit"; then continue; fi
-        if find_unit "$work/units.$node" "$unit"; then
-            for needed in $unit_needs; do
-                if is_listed_unit "$work/ended.$node" "$needed"; then continue 2; fi
-            done
-        fi
+        if is_listed_unit "$work/ignored.$node" "$unit"; then continue; fi
+        find_unit "$work/units.$node" "$unit" || unit_needs=''
+        # What the runbook has ended counts again if a boot has started it, and it has failed.
+        if is_ended_unit "$unit" && { [ "$verdict" != fault ] || grep -qF "$(sed 's/ [^ ]*$//; q' "$work/units.$node")" "$work/units_now.$node"; }; then continue; fi
         printf '%s\n' "$verdict $unit $rest"
     done
 }

@@ -300,10 +300,12 @@ end_on() {
     is_well
 }
 
-# Prints which nodes are done, have failed or were not reached.
+# Prints which nodes are done, have failed or were not reached. A late crash counts against the node of its unit.
 tell_nodes() {
     finished='' failed='' nodes_left=''
     for name in $on_nodes; do
+        if [ -e "$work/crashed.$name" ]; then failed="$failed $name" && continue; fi # if look_last
+        if [ -e "$on/spared.$name" ]; then nodes_left="$nodes_left $name" && continue; fi # if look_last
         if [ -e "$on/trouble.$name" ]; then
             failed="$failed $name"
         elif [ -e "$on/begun.$name" ]; then

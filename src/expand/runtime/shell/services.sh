@@ -253,11 +253,12 @@ end_section() {
 # Prepares to take services down on this node. Checks all their budgets (how many members may be down), guards and
 # dependents, then takes their tokens. If any check refuses, no token is taken.
 take_away() {
-    refuses_host=yes
+    refuses_host=yes # if is_down_already
     time_is_left || return 1
     is_not_out || return 1 # with the lock
     check_for_crashes || return 1 # if look_last
-    refuses_host='' together=' ' held=''
+    refuses_host='' # if is_down_already
+    together=' ' held=''
     for service in "$@"; do
         case $due in
         *" $service "*) together="$together$service " ;;
@@ -584,6 +585,7 @@ after_going_down() {
 # Records a start and runs `after start`. During an outage, defers that hook to the end of the `on`.
 has_started() {
     remember_state "$1" running
+    rm -f "$work/booted.$node" && note_started "$(units_of_service "$1")" # if look_last
     is_back "$1"
     case " $losing " in
     *" $1@$node "*) return 0 ;;
@@ -897,8 +899,7 @@ runs_there() {
 
 # Begins an `outage` block, which suspends budgets and stop hooks. The argument is the reason.
 begin_outage() {
-    # Services will crash for want of their peers.
-    rm -rf "$work/watched" # if look_last
+    allow_crashes # if look_last
     outages="$outage;$outages" outages_begun=$((outages_begun + 1))
     outage=$work/outage$body.$outages_begun
     rm -rf "$outage"

@@ -1,3 +1,10 @@
+# Probes the current node without sudo, since the sudoers may allow no shell. Call it in a subshell.
+probe_as_login() {
+    as_root=''
+    stays_login=yes # with become
+    probe "$node" "$1"
+}
+
 # Reads units of the current node into a file. Arguments: the file, a function of `units_program`, and its units. Returns 2
 # if the node does not answer. The first line has @, the boot id and the state of systemd. Each other has the name, state,
 # kind, crashes, launch and start of a unit, and the units that it needs.
@@ -7,12 +14,7 @@ read_units() {
         shift 2
         for unit in "$@"; do units_command="$units_command $(quote "$unit")"; done
         probe "$node" "$units_command"
-        if [ "$outcome" != 0 ] && [ -n "$use_root" ]; then
-            # The sudoers may allow no shell.
-            as_root=''
-            stays_login=yes # with become
-            probe "$node" "$units_command"
-        fi
+        if [ "$outcome" != 0 ] && [ -n "$use_root" ]; then probe_as_login "$units_command"; fi
         case $outcome in
         0) ;;
         unreachable | unknown) exit 2 ;;
@@ -65,7 +67,7 @@ add_watch() {
     shift 2
     printf '%s\n' "$watch_head" "$@" >"$work/watch.$node"
     mv "$work/watch.$node" "$watch_file"
-    rm -f "$work/may_be_off" "$work/fresh.$node" "$work/entered.$node.${watch_file##*/}"
+    rm -f "$work/may_be_off" "$work/fresh.$node" "$work/entered.$node.${watch_file##*/}" "$work/counted.$node.${watch_file##*/}"
 }
 
 # Remembers the status commands of a service, for its watch.
@@ -91,6 +93,13 @@ watch_service() {
     find_status "$1" || return 0
     command_of "$1" daemon
     if [ -z "${2-}$service_command" ] && was_found_stopped "$1"; then return 0; fi
+    # After a boot or in an outage, it may have crashed before it came up. Only the count of its unit shows a new crash.
+    if [ -n "$outage" ] || [ -e "$work/booted.$node" ]; then
+        list_units "$(units_of_service "$1")" | grep -v '[*?]' | while read -r unit; do add_watch "unit.$unit" no "$unit - unseen -"; done
+        : >"$work/cold.$node.$1"
+    else
+        rm -f "$work/cold.$node.$1"
+    fi
     add_watch "service.$1.$instance" "${2:-no}" "$1" "$instance" "$as_root" "${status_commands%"$newline"}"
 }
 
@@ -133,6 +142,19 @@ note_ended() {
     list_units "$@" >>"$work/ended.$node"
 }
 
+# Takes units off that list.
+note_started() {
+    [ -e "$work/ended.$node" ] || return 0
+    list_units "$@" >"$work/started.$node"
+    awk 'FILENAME ~ /started[.][^\/]*$/ { is_started[$0] = 1; next } !($0 in is_started)' "$work/started.$node" "$work/ended.$node" >"$work/watch.$node"
+    mv "$work/watch.$node" "$work/ended.$node"
+}
+
+# Remembers that the runbook has removed a package, with whatever units that had.
+note_removal() {
+    : >"$work/removed.$node"
+}
+
 # Whether a unit matches a pattern of a file.
 is_listed_unit() {
     [ -e "$1" ] || return 1
@@ -146,7 +168,7 @@ is_listed_unit() {
 # Reads the units that the next command starts. A condition may keep it from them, and a job is not meant to last.
 note_units() {
     : >"$work/launching.$node"
-    [ -z "$outage" ] || return 0
+    rm -f "$work/booted.$node"
     # shellcheck disable=SC2046 # the names are plain words
     set -- $(list_units "$@" | grep -v '[*?]')
     read_units "$work/seen$body.units" these_units "$@" || return 0
@@ -161,11 +183,10 @@ note_units() {
 # Watches them after the command. If that has failed, only those that ran before.
 watch_units() {
     while read -r unit unit_state unit_launch; do
-        if [ -e "$work/ended.$node" ]; then
-            grep -vxF -e "$unit" "$work/ended.$node" >"$work/watch.$node"
-            mv "$work/watch.$node" "$work/ended.$node"
-        fi
-        if is_well || [ "$unit_state" = running ]; then add_watch "unit.$unit" "${kind:-no}" "$unit 0 $unit_state $unit_launch"; fi
+        note_started "$unit"
+        unit_crashes=0
+        [ -z "$outage" ] || unit_crashes=-
+        if is_well || [ "$unit_state" = running ]; then add_watch "unit.$unit" "${kind:-no}" "$unit $unit_crashes $unit_state $unit_launch"; fi
     done <"$work/launching.$node"
     is_well
 }
@@ -173,20 +194,25 @@ watch_units() {
 # A boot sets systemd's counts back. What the script has restarted before must come up again.
 note_boot() {
     rm -f "$work/may_be_off"
+    : >"$work/booted.$node"
     for watched in "$work/watched/$node"/unit.*; do
         [ -e "$watched" ] || continue
         { read -r _ && read -r unit _ unit_state _; } <"$watched"
-        if [ "$unit_state" = running ]; then add_watch "unit.$unit" no "$unit 0 running -"; else rm -f "$watched"; fi
+        if [ "$unit_state" = running ] && ! is_listed_unit "$work/ended.$node" "$unit"; then
+            add_watch "unit.$unit" no "$unit - running -"
+        else
+            rm -f "$watched"
+        fi
     done
 }
 
-# The block of a node has ended. If it has failed, the runbook decides whether to go on.
+# The block of a node has ended, so other nodes may judge what it has left. `tolerating` accepts one that has failed.
 end_watches() {
     for watched in "$work/watched/$node"/*; do
         { read -r watch_since watch_body watch_pause <"$watched"; } 2>/dev/null || continue
         case $watch_body, in "$body",*) ;; *) continue ;; esac
         if [ -n "$kind" ] && [ "$kind" != skipped ]; then
-            rm -f "$watched"
+            [ "$tolerated" = 0 ] || rm -f "$watched"
         elif [ "$watch_pause" != no ]; then
             { echo "$watch_since $watch_body no" && sed 1d "$watched"; } >"$work/watch.$node"
             mv "$work/watch.$node" "$watched"
@@ -194,18 +220,25 @@ end_watches() {
     done
 }
 
-# Sets $health for a unit of the last reading: running, crashed, ended, settled or unknown.
+# Sets $health for a unit of the last reading: running, starting, crashed, ended, settled or unknown.
 judge_unit() {
     { read -r _ && read -r watch_name known_crashes former_state former_launch; } <"$1"
     health=unknown
-    [ -z "$is_unread" ] && find_unit "$work/seen$body.units" "$watch_name" || return 0
+    [ -z "$is_unread" ] || return 0
+    [ "$former_state" != unseen ] || health=settled
+    find_unit "$work/seen$body.units" "$watch_name" || return 0
     health=settled
     if [ "$unit_state" != starting ] && [ "$former_launch" != - ] && [ "$former_launch" = "$unit_launch" ]; then return 0; fi
+    # Where earlier crashes are expected, the first look tells their number.
+    if [ "$known_crashes" = - ] || [ -e "$work/cold.$node" ]; then
+        [ -e "$work/counted.$node.${1##*/}" ] || echo "$unit_crashes" >"$work/counted.$node.${1##*/}"
+        read -r known_crashes <"$work/counted.$node.${1##*/}"
+    fi
     if [ "$unit_crashes" != - ] && [ "$unit_crashes" -gt "$known_crashes" ]; then unit_state=looping; fi
     case $unit_state:$unit_kind:$former_state in
     failed:* | looping:*) health=crashed ;;
-    starting:*) health=running ;;
-    running:once:* | exited:* | *:once:* | idle:passing:* | idle:demand:*) ;;
+    exited:* | *:once:* | idle:passing:* | starting:passing:* | idle:demand:*) ;;
+    starting:*) health=starting ;;
     running:*)
         health=running
         # Before version 235, systemd counts no crashes.
@@ -213,13 +246,18 @@ judge_unit() {
         [ -e "$work/entered.$node.${1##*/}" ] || echo "$unit_start" >"$work/entered.$node.${1##*/}"
         [ "$(cat "$work/entered.$node.${1##*/}")" = "$unit_start" ] || health=crashed
         ;;
-    *:enabled:* | *:running)
-        for unit in $unit_needs; do
-            if is_listed_unit "$work/ended.$node" "$unit"; then return 0; fi
-        done
-        health=ended
-        ;;
+    *:unseen) ;;
+    *:enabled:* | *:running) [ -e "$work/removed.$node" ] || is_ended_unit "$watch_name" || health=ended ;;
     esac
+}
+
+# Whether the runbook has ended the unit of the last `find_unit`, or one that it needs.
+is_ended_unit() {
+    # shellcheck disable=SC2086 # a list of names
+    for needed in "$1" $unit_needs; do
+        if is_listed_unit "$work/ended.$node" "$needed"; then return 0; fi
+    done
+    return 1
 }
 
 # The same for a service, by its own status.
@@ -228,12 +266,27 @@ judge_service() {
     about_service "$service"
     watch_name=$name${instance:+ $instance} health=unknown kind='' has_crashed=''
     with_commands state_of "$service" "$status_commands$newline" || return 0
+    if [ -e "$work/cold.$node" ] || [ -e "$work/cold.$node.$service" ]; then has_crashed=''; fi
     case $has_crashed:$state:$outcome in
     yes:* | *:changing:*) health=crashed ;;
     *:running:* | *:on*:* | *:degraded:*) health=running ;;
     *:4 | *:126 | *:127) health=settled ;;
     *) health=ended ;;
     esac
+    if [ "$health" != ended ] || [ ! -s "$work/ended.$node" ]; then return 0; fi
+    for unit in $(list_units "$(units_of_service "$service")" | grep -v '[*?]'); do
+        read_units "$work/seen$body.needs" these_units "$unit" || continue
+        find_unit "$work/seen$body.needs" "$unit" || continue
+        if is_ended_unit -; then health=settled; fi
+    done
+}
+
+# In an outage, what is watched may crash for want of its peers. It must be up again afterwards.
+allow_crashes() {
+    for watched_node in "$work"/watched/*; do
+        [ ! -d "$watched_node" ] || : >"$work/cold.${watched_node##*/}"
+    done
+    rm -f "$work"/counted.*
 }
 
 # Looks at what is watched on a node. Prints a line for each: its health, its age, its file and its name.
@@ -286,8 +339,12 @@ check_for_crashes() {
 
 # Acts on one line of `look_at_node`. The failure belongs to the node of the unit.
 judge_sighting() {
-    sighting=''
+    sighting='' watch_time=26
     case $health in
+    starting)
+        watch_time=301
+        [ -z "$1" ] || [ "$watch_age" -le 300 ] || sighting="@still_starting($watch_name, $watched_node)"
+        ;;
     crashed) sighting="@crashes($watch_name, $watched_node)" ;;
     ended) sighting="@unit_ended($watch_name, $watched_node)" ;;
     unknown)
@@ -299,13 +356,17 @@ judge_sighting() {
         watching_node=$node node=$watched_node
         refuse crash-loop "$sighting" "@read_its_log($watched_node)" || [ "$health" != unknown ] || kind=unreachable
         node=$watching_node
-        is_well || return 1
+        if ! is_well; then
+            : >"$work/crashed.$watched_node"
+            [ -z "$node" ] || : >"$on/spared.$node"
+            return 1
+        fi
     fi
-    if [ -n "$sighting" ] || [ "$health" = settled ] || [ "$watch_age" -ge 60 ]; then
+    if [ -n "$sighting" ] || [ "$health" = settled ] || { [ "$health" = running ] && [ "$watch_age" -ge 60 ]; }; then
         rm -f "$work/watched/$watched_node/$watch_file"
-    elif [ "$((26 - watch_age))" -gt "$watch_left" ]; then
+    elif [ "$((watch_time - watch_age))" -gt "$watch_left" ]; then
         # The clock counts whole seconds, so its difference may be one too many.
-        watch_left=$((26 - watch_age)) youngest=$watch_name youngest_node=$watched_node
+        watch_left=$((watch_time - watch_age)) youngest=$watch_name youngest_node=$watched_node
     fi
 }
 

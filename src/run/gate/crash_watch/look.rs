@@ -16,13 +16,15 @@ use crate::run::gate::comparison::with_user;
 use crate::syntax::ServiceAction;
 use crate::value::write_duration;
 
-use super::{CrashWatch, Subject, Watched};
+use super::{CrashWatch, Subject, Watched, is_pattern};
 
 /// The name for `--override`.
 pub(crate) const CRASH_LOOP: &str = "crash-loop";
 
 /// A run ends only when each unit has run for so long.
 const PROBATION: Duration = Duration::from_secs(25);
+/// It waits so long for a unit that is still starting.
+const PATIENCE: Duration = Duration::from_secs(5 * 60);
 /// While the run goes on, a unit is looked at for so long, and once more after that.
 const WATCH: Duration = Duration::from_secs(60);
 /// Hosts that start together share a look. The last looks are as far apart.
@@ -68,10 +70,8 @@ impl CrashWatch<'_, '_> {
                 return Ok(());
             };
             if last.time_left.is_zero() {
-                let mut unknown = seen
-                    .iter()
-                    .filter(|it| it.health == Health::Unknown && !it.watched.may_be_off);
-                return unknown.try_for_each(|it| self.refuse(context, it));
+                let mut unproven = seen.iter().filter(|it| it.health != Health::Running);
+                return unproven.try_for_each(|it| self.refuse(context, it));
             }
             if !std::mem::replace(&mut has_told, true) {
                 let left = write_duration(Duration::from_secs(last.time_left.as_secs().max(1)));
@@ -105,7 +105,7 @@ impl CrashWatch<'_, '_> {
         }
         let looks = stream::iter(hosts).map(|(node, due)| self.look_at_host(context, node, due, is_last));
         let looks: Vec<_> = looks.buffered(run.fan_out()).collect().await;
-        let mut others = Vec::new();
+        let (mut others, mut outcome) = (Vec::new(), Ok(()));
         for seen in looks.into_iter().flatten() {
             // Its host may have taken it down meanwhile.
             let is_current = |it: &Watched| it.since == seen.watched.since && is_due(&seen.key.0, it);
@@ -124,7 +124,8 @@ impl CrashWatch<'_, '_> {
                 if refused.is_ok() || (is_last && !run.is_runbook) {
                     self.state().all.remove(&seen.key);
                 }
-                refused?;
+                // The summary must name every host with a crash.
+                outcome = outcome.and(refused);
                 continue;
             }
             let is_over = seen.health == Health::Running && run.now() >= seen.watched.since + WATCH;
@@ -142,7 +143,7 @@ impl CrashWatch<'_, '_> {
             }
             others.push(seen);
         }
-        Ok(others)
+        outcome.map(|()| others)
     }
 
     async fn look_at_host(
@@ -153,14 +154,16 @@ impl CrashWatch<'_, '_> {
         is_last: bool,
     ) -> Vec<Sighting> {
         let (run, there) = (self.0, place_of_look(context, &node));
-        // The last look also needs the ages of services.
+        // Of a service, the last look needs the age, and any look whether it has gone down with another unit.
+        let is_stopped = |unit: &str| self.state().stopped.contains(&(node.clone(), unit.to_owned()));
+        let has_stops = self.state().stopped.iter().any(|(at, _)| *at == node);
         let read = due
             .iter()
             .map(|(_, it)| it)
-            .filter(|it| is_last || matches!(it.subject, Subject::Unit(_)));
+            .filter(|it| is_last || has_stops || matches!(it.subject, Subject::Unit(_)));
         let read = Vec::from_iter(read);
         let names = read.iter().flat_map(|it| &it.units).map(String::as_str);
-        let names = Vec::from_iter(names.filter(|it| !it.contains(['*', '?', '['])));
+        let names = Vec::from_iter(names.filter(|it| !is_pattern(it)));
         let command = with_user(HostState::command_for(&names), read.iter().any(|it| it.as_root));
         let (is_read, mut host) = (
             !read.is_empty() && (is_last || run.may_probe(&there, &node, &command)),
@@ -177,14 +180,18 @@ impl CrashWatch<'_, '_> {
                         as_root: watched.as_root,
                         ..there.clone()
                     };
-                    self.look_at_service(&there, &node, target, is_last).await
+                    let mut needed = host
+                        .iter()
+                        .flat_map(|host| watched.units.iter().flat_map(|it| host.needed_by(it)));
+                    match self
+                        .look_at_service(&there, target, watched.is_cold, is_last)
+                        .await
+                    {
+                        Some(Health::Ended) if needed.any(is_stopped) => Some(Health::Settled),
+                        health => health,
+                    }
                 }
-                (Subject::Unit(unit), Some(host)) => {
-                    let stopped = &self.state().stopped;
-                    Some(unit.look(&watched.name, host, |it| {
-                        stopped.contains(&(node.clone(), it.to_owned()))
-                    }))
-                }
+                (Subject::Unit(unit), Some(host)) => Some(unit.look(&watched.name, host, is_stopped)),
                 (Subject::Unit(_), None) => is_read.then_some(Health::Unknown),
             };
             let Some(health) = health else { continue };
@@ -195,13 +202,14 @@ impl CrashWatch<'_, '_> {
                 let ages = watched.units.iter().map(|it| host.age_of(it).unwrap_or_default());
                 age = age.max(Duration::from_secs(ages.min().unwrap_or_default()));
             }
-            // Without systemd, nothing starts a service again, and its own waits must do.
-            let is_exempt = host.as_ref().is_some_and(|it| !it.has_systemd())
-                || (health == Health::Unknown && watched.may_be_off);
-            let time_left = if is_exempt {
-                Duration::ZERO
-            } else {
-                PROBATION.saturating_sub(age)
+            let time_left = match health {
+                Health::Unknown if watched.may_be_off => continue,
+                Health::Starting => PATIENCE
+                    .max(run.options.timeout.unwrap_or_default())
+                    .saturating_sub(age),
+                // Without systemd, nothing starts a service again, and its own waits must do.
+                _ if host.as_ref().is_some_and(|it| !it.has_systemd()) => Duration::ZERO,
+                _ => PROBATION.saturating_sub(age),
             };
             seen.push(Sighting {
                 key: (node.clone(), key),
@@ -217,11 +225,11 @@ impl CrashWatch<'_, '_> {
     async fn look_at_service(
         &self,
         there: &ExecutionContext,
-        node: &NodeName,
         target: &ServiceTarget,
+        is_cold: bool,
         is_last: bool,
     ) -> Option<Health> {
-        let (run, services) = (self.0, self.0.services());
+        let (run, services, node) = (self.0, self.0.services(), there.node()?);
         let command = services
             .action_command(there, target, ServiceAction::Status)
             .await
@@ -230,6 +238,7 @@ impl CrashWatch<'_, '_> {
             return None;
         }
         Some(match services.unit_state(there, node, target).await {
+            Ok(UnitState::Crashed) if is_cold => Health::Running,
             Ok(UnitState::Crashed | UnitState::Changing) => Health::Crashed,
             Ok(UnitState::Running | UnitState::OnDemand | UnitState::Degraded) => Health::Running,
             // Up to 0.4, only a crash loop counted.
@@ -250,6 +259,7 @@ impl CrashWatch<'_, '_> {
         };
         let message = match seen.health {
             Health::Unknown => messages::unit_unseen(name, node),
+            Health::Starting => messages::still_starting(name, node),
             Health::Ended => messages::unit_ended(name, node),
             _ => messages::crashes(name, node),
         };

@@ -25,6 +25,8 @@ pub(super) struct WatchedUnits {
     all: BTreeMap<(NodeName, String), Watched>,
     /// The units that commands have stopped, and not started again.
     stopped: BTreeSet<(NodeName, String)>,
+    /// The hosts that have booted, each with the units that were stopped or restarted since.
+    booted: BTreeMap<NodeName, Vec<String>>,
 }
 
 #[derive(Debug, Clone)]
@@ -43,6 +45,8 @@ struct Watched {
     is_paused: bool,
     /// Whether a later step may have switched its host off.
     may_be_off: bool,
+    /// Whether a boot or an outage has started it, so that it may have crashed before it came up.
+    is_cold: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -77,6 +81,7 @@ impl Watched {
             fresh_until: Duration::ZERO,
             is_paused: false,
             may_be_off: false,
+            is_cold: context.outage.is_some(),
         }
     }
 
@@ -145,9 +150,21 @@ impl CrashWatch<'_, '_> {
                 state.last_seen(&one.full_key(), node) == Some(false)
                     || (state.stopped.was_found(&one, node) && !self.0.plan.declares_unit(&one.service))
             };
-            if let Some(watched) = self.watch_of(context, &one, since).await.filter(|_| !may_be_job) {
-                self.insert(one.full_key(), watched);
+            let Some(mut watched) = self.watch_of(context, &one, since).await.filter(|_| !may_be_job) else {
+                continue;
+            };
+            let is_untouched = |since: &Vec<String>| !since.iter().any(|it| watched.units.contains(it));
+            watched.is_cold |=
+                self.0.errand.has_begun.get() || self.state().booted.get(node).is_some_and(is_untouched);
+            // The status of a service does not tell a new crash from an earlier one, but the count of its unit does.
+            for unit in watched
+                .units
+                .iter()
+                .filter(|it| watched.is_cold && !is_pattern(it))
+            {
+                self.add_unit(context, unit.clone(), RestartedUnit::unseen(), false);
             }
+            self.insert(one.full_key(), watched);
         }
     }
 
@@ -211,16 +228,24 @@ impl CrashWatch<'_, '_> {
     /// The same for the units that the command of a service names.
     pub fn forget_units(&self, node: &NodeName, command: &str) {
         if self.applies() {
-            self.note_stops(node, &Ended::by([command]));
+            let ended = Ended::by([command]);
+            self.retain(node, |it| !it.is_ended_by(&ended));
+            self.note_stops(node, &ended);
         }
     }
 
     fn note_stops(&self, node: &NodeName, ended: &Ended) {
-        self.retain(node, |it| !it.is_ended_by(ended));
-        let stopped = &mut self.state().stopped;
-        stopped.extend(ended.interrupted.iter().map(|it| (node.clone(), it.clone())));
-        for unit in &ended.launched {
-            stopped.remove(&(node.clone(), unit.clone()));
+        let mut state = self.state();
+        if let Some(since_boot) = state.booted.get_mut(node) {
+            since_boot.extend(ended.interrupted.iter().cloned());
+        }
+        for unit in ended.interrupted.iter().chain(&ended.launched) {
+            let key = (node.clone(), unit.clone());
+            if ended.has(unit, meet) {
+                state.stopped.insert(key);
+            } else {
+                state.stopped.remove(&key);
+            }
         }
     }
 
@@ -244,10 +269,9 @@ impl CrashWatch<'_, '_> {
         let names = Vec::from_iter(change.ended.launched.iter().map(String::as_str));
         let (there, command) = (context.further("its units"), HostState::command_for(&names));
         if !self.0.may_probe(&there, node, &command) {
-            let running = names
-                .iter()
-                .map(|it| ((*it).to_owned(), RestartedUnit::running(0)));
-            change.launched.extend(running);
+            change
+                .launched
+                .extend(names.iter().map(|it| ((*it).to_owned(), RestartedUnit::unseen())));
         } else if !names.is_empty() {
             let (reply, as_root) = read_host(self.0, &there, command).await;
             let before = super::comparison::read(&reply).unwrap_or_default();
@@ -272,30 +296,33 @@ impl CrashWatch<'_, '_> {
     /// After a failure, only a unit that ran before is watched: a `try` may expect the others to fail.
     pub fn after_command(&self, context: &ExecutionContext, change: UnitChange, has_failed: bool) {
         let Some(node) = context.node() else { return };
-        let stopped = |it: &Watched| it.units.iter().any(|unit| change.ended.has(unit, meet));
-        let mut earlier = BTreeSet::new();
+        let (ended, mut earlier) = (&change.ended, BTreeSet::new());
         self.retain(node, |it| {
             // A condition may have kept the command from a unit, which then stays under its earlier watch.
-            if it.is_ended_by(&change.ended) {
-                it.is_paused = false;
+            it.is_paused &= !it.is_ended_by(ended);
+            let is_ended = it.units.iter().any(|unit| ended.has(unit, meet));
+            let Subject::Unit(unit) = &mut it.subject else {
+                return !is_ended;
+            };
+            if is_ended && !ended.only_disables(&it.name) {
+                return false;
             }
-            if !stopped(it) {
-                earlier.insert(it.name.clone());
+            if is_ended || ended.has_removals {
+                unit.allow_end();
             }
-            !stopped(it)
+            earlier.insert(it.name.clone());
+            true
         });
-        for unit in change
-            .ended
-            .interrupted
-            .iter()
-            .filter(|it| change.ended.has(it, meet))
-        {
-            self.state().stopped.insert((node.clone(), unit.clone()));
-        }
+        self.note_stops(node, ended);
         for (name, mut unit) in change.launched {
-            self.state().stopped.remove(&(node.clone(), name.clone()));
             if earlier.contains(&name) {
                 unit.keep_watching();
+            }
+            if ended.has(&name, meet) {
+                unit.allow_end();
+            }
+            if context.outage.is_some() {
+                unit.allow_crashes();
             }
             if !has_failed || unit.has_run() {
                 let watched = Watched::new(context, name.clone(), Subject::Unit(unit), self.0.now());
@@ -314,8 +341,9 @@ impl CrashWatch<'_, '_> {
     /// A boot sets systemd's counts back. What the run has restarted before must come up again.
     pub fn note_boot(&self, node: &NodeName) {
         let now = self.0.now();
+        self.state().booted.insert(node.clone(), Vec::new());
         self.retain(node, |it| {
-            it.since = now;
+            (it.since, it.is_cold) = (now, true);
             match &mut it.subject {
                 Subject::Unit(unit) => unit.note_boot(),
                 Subject::Service(_) => true,
@@ -328,22 +356,37 @@ impl CrashWatch<'_, '_> {
         self.state().all.values_mut().for_each(|it| it.may_be_off = true);
     }
 
-    /// In an outage, services crash for want of their peers.
-    pub fn forget_all(&self) {
-        self.state().all.clear();
+    /// In an outage, services crash for want of their peers. They must be up again afterwards.
+    pub fn begin_outage(&self) {
+        for watched in self.state().all.values_mut() {
+            watched.is_cold = true;
+            if let Subject::Unit(unit) = &mut watched.subject {
+                unit.allow_crashes();
+            }
+        }
     }
 
     pub fn forget_host(&self, node: &NodeName) {
         self.retain(node, |_| false);
     }
 
-    /// The block of a host has ended. If it has failed, the summary says so, and the runbook decides whether to go on.
-    pub fn end_block(&self, context: &ExecutionContext, has_failed: bool) {
+    /// The block of a host has ended well, so other hosts may judge what it has left.
+    pub fn end_block(&self, context: &ExecutionContext) {
         let Some(node) = context.node() else { return };
         self.retain(node, |it| {
-            let is_own = it.place.path.is_in(&context.path);
-            it.is_paused &= !is_own;
-            !(is_own && has_failed)
+            it.is_paused &= !it.place.path.is_in(&context.path);
+            true
         });
     }
+
+    /// It has failed, and `tolerating` accepts that.
+    pub fn forget_block(&self, context: &ExecutionContext) {
+        if let Some(node) = context.node() {
+            self.retain(node, |it| !it.place.path.is_in(&context.path));
+        }
+    }
+}
+
+fn is_pattern(unit: &str) -> bool {
+    unit.contains(['*', '?', '['])
 }
