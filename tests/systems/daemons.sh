@@ -24,12 +24,36 @@ configure() {
     printf '%s\n' '[storage]' 'driver = "vfs"' 'runroot = "/run/containers/storage"' 'graphroot = "/var/lib/containers/storage"' \
         >/etc/containers/storage.conf
     printf '%s\n' '[containers]' 'default_sysctls = []' >/etc/containers/containers.conf
+    configure_networks
     systemctl daemon-reload
+    systemctl enable --now storage-network bird
     systemctl enable --now cron rsyslog postfix rpcbind nfs-client.target nginx echo.socket report.timer {uuidd,podman}.socket \
         {anacron,logrotate,apt-daily}.timer
     systemctl enable --now broken || true
     loginctl enable-linger ops
     tar -C / -c usr/bin/busybox | podman import - busybox
+}
+
+# A second network with a static route and a rule, and a routing daemon that announces nothing until `stir` tells it to.
+configure_networks() {
+    printf '%s\n' 'ip link add st0 type veth peer name st1' 'ip link set st1 up' 'ip link set st0 up' \
+        "ip address add 192.0.2.${name#n}/24 dev st0" 'ip route add 198.51.100.0/24 via 192.0.2.254 table 3' \
+        "ip rule add from 192.0.2.${name#n} lookup 3" >/etc/storage-network
+    printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes 'ExecStart=/bin/sh -e /etc/storage-network' '[Install]' \
+        WantedBy=multi-user.target >/etc/systemd/system/storage-network.service
+    printf '%s\n' "router id 192.0.2.${name#n};" 'protocol device {}' 'protocol kernel { ipv4 { export all; }; }' \
+        'protocol static learned { disabled; ipv4; route 203.0.113.0/24 via 192.0.2.254; }' >/etc/bird/bird.conf
+}
+
+# As an engine does it: the bridge comes with the first container, and no boot makes it.
+connect_container() {
+    [ ! -e /run/netns/box ] || return 0
+    ip netns add box
+    ip link add cni0 up type bridge
+    ip address add 10.88.0.1/16 dev cni0
+    ip link add box0 up master cni0 type veth peer name eth0 netns box
+    ip -n box link set eth0 up
+    ip route add 10.89.0.0/16 dev cni0
 }
 
 # What an operator and the clients leave behind, before each job.
@@ -38,7 +62,9 @@ stir() {
     systemctl is-active --quiet by-hand || systemd-run --collect --unit by-hand python3 -m http.server 8001
     systemctl is-active --quiet user@1000 && { systemd-run --collect --user -M ops@ python3 -m http.server 8002 || true; }
     (: </dev/tcp/127.0.0.1/7000)
-    podman run --rm --detach --network none --cgroups disabled --ulimit nofile=1024 --ulimit nproc=1024 busybox \
+    birdc enable learned
+    connect_container
+    podman run --rm --detach --network ns:/run/netns/box --cgroups disabled --ulimit nofile=1024 --ulimit nproc=1024 busybox \
         /usr/bin/busybox sh -c 'trap exit TERM; /usr/bin/busybox sleep 600 & wait'
 }
 
