@@ -13,6 +13,7 @@ use crate::driver::{
     ConnectionOptions, Interrupted, JournaledRun, LockOptions, Setting, describe_self, output_folder,
     pause_file, write_now,
 };
+use crate::journal::Parking;
 use crate::journal::{OverriddenFinding, Recorder};
 use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
@@ -20,8 +21,8 @@ use crate::rehearsal::describe_passed_over;
 use crate::report::{
     Detail, Direction, ErrorsOnly, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName, TransferReport,
 };
+use crate::run::RunEnvironment;
 use crate::run::{Ending, RunOptions};
-use crate::run::{Parking, RunEnvironment};
 use crate::simulator::PassedOver;
 use crate::transport::{Answers, Listener, Notifier, Passthrough, Screen, Terminal};
 

@@ -147,8 +147,9 @@ impl Expander<'_> {
         body.extend(compared);
         body.push(grouped(&plan.steps, steps));
         let mut body = all_of(body);
+        let mut last_checks = Vec::new();
         if self.has_plain_stops || takes_down(&plan.steps) {
-            body.push("end_stops".to_owned());
+            last_checks.push("end_stops");
         }
         if self.watches_units
             || self
@@ -156,7 +157,10 @@ impl Expander<'_> {
                 .iter()
                 .any(|(service, _)| plan.watches_for_crashes(service))
         {
-            body.push("look_last".to_owned());
+            last_checks.push("look_last");
+        }
+        if !last_checks.is_empty() {
+            body.push(last_checks.join("; "));
         }
         Ok(block("runbook() {", body, "}"))
     }

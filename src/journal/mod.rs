@@ -32,6 +32,8 @@ mod masking;
 mod noting_waker;
 mod open_acts;
 mod overridden;
+mod parking;
+pub(crate) use parking::Parking;
 mod pending_answers;
 mod record;
 mod recorder;

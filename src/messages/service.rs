@@ -24,6 +24,10 @@ messages! {
     still_starting(service, node) = "{service} has not finished starting on {node}";
     unit_unseen(service, node) = "cannot confirm that {service} has stayed up, because {node} does not answer";
     still_watching(service, node, time) = "watching {service} on {node} for {time} more, in case it crashes";
+    host_not_compared(node, why) = "{node} cannot be compared before and after the work: {why}";
+    no_longer_runs() = "no longer runs";
+    is_not_up_yet() = "has not finished starting";
+    has_just_started() = "has only just started";
     reboot_blocked(node, programs) = "a reboot of {node} is blocked by {programs}";
     see_inhibitors(node) = "see `systemd-inhibit --list` on {node}; to reboot anyway, pass --override inhibited=WHY";
     inhibitors_unread(node) = "cannot read which programs block a reboot of {node}";

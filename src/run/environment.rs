@@ -2,37 +2,13 @@
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::io::IsTerminal;
-use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
 
 use tokio::sync::Mutex;
 
 use super::callers::Callers;
 use crate::inventory::{Absences, Errand, NodeSet};
+use crate::journal::Parking;
 use crate::transport::{Simulation, Terminal};
-
-/// When a run parks between two hosts.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Parking {
-    /// `--stop-after`
-    pub after_hosts: Option<usize>,
-    /// `--until`, and how the operator reads that time.
-    pub until: Option<(SystemTime, String)>,
-    /// `quorate pause` writes its reason into this file.
-    pub pause_file: Option<PathBuf>,
-}
-
-impl Parking {
-    /// Who has asked for a pause, and why.
-    pub fn pause(&self) -> Option<String> {
-        std::fs::read_to_string(self.pause_file.as_ref()?).ok()
-    }
-
-    pub fn time_left(&self) -> Option<Duration> {
-        let (until, _) = self.until.as_ref()?;
-        Some(until.duration_since(SystemTime::now()).unwrap_or_default())
-    }
-}
 
 #[derive(Default)]
 pub(crate) struct RunEnvironment {

@@ -11,17 +11,11 @@ use super::cleanup::{Cleanups, Due, ErrandState};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
-use super::gate::Gate;
 use super::reading::Reading;
-use super::recovery::{Recovery, RecoveryState};
 use super::resume::Resume;
-use super::resume::opening_guards::OpeningGuards;
-use super::resume::resumed::Reconciler;
-use super::resume::settle::Settler;
 use super::rollout::pace::Pace;
-use super::service::Services;
 use super::session_state::SessionState;
-use super::state::State;
+use super::state::{RecoveryState, State};
 use super::step_cache::CacheCursor;
 use super::step_observer::StepObserver;
 use super::{RunEnvironment, RunOptions};
@@ -110,30 +104,6 @@ impl<'w> Executor<'w> {
             is_runbook: false,
             observer: None,
         }
-    }
-
-    pub(super) fn gate(&self) -> Gate<'_, 'w> {
-        Gate { run: self }
-    }
-
-    pub(super) fn services(&self) -> Services<'_, 'w> {
-        Services { run: self }
-    }
-
-    pub(super) fn recovery(&self) -> Recovery<'_, 'w> {
-        Recovery { run: self }
-    }
-
-    pub(super) fn opening_guards(&self) -> OpeningGuards<'_, 'w> {
-        OpeningGuards { run: self }
-    }
-
-    pub(super) fn reconciler(&self) -> Reconciler<'_, 'w> {
-        Reconciler { run: self }
-    }
-
-    pub(super) fn settler(&self) -> Settler<'_, 'w> {
-        Settler { run: self }
     }
 }
 

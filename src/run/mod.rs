@@ -63,7 +63,7 @@ mod wait;
 pub use crate::renamed::run::*;
 pub(crate) use cluster_status::status_in;
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey};
-pub(crate) use environment::{Parking, RunEnvironment};
+pub(crate) use environment::RunEnvironment;
 pub use evaluation_cache::EvaluationCache;
 pub(crate) use gate::comparison::HOST_DIFFERS;
 pub(crate) use gate::crash_watch::CRASH_LOOP;

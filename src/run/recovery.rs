@@ -3,7 +3,6 @@
 //! After a failure, its files are restored first, then the services that read them are started, and only then does it wait
 //! for its pools. After a closed terminal, SIGTERM or `within`, the run starts what it has stopped.
 
-use std::cell::RefCell;
 use std::rc::Rc;
 
 use super::act::{Act, CompletionCheck};
@@ -12,10 +11,8 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::state::RestartAfterCopy;
 use crate::check::Origin;
-use crate::diagnostic::Span;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::inventory::NodeSet;
 use crate::inventory::Revision;
 use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace};
 use crate::messages;
@@ -23,21 +20,16 @@ use crate::plan::ServiceTarget;
 use crate::shell::start_instead_of_restart;
 use crate::value::CommandLine;
 
-#[derive(Default)]
-pub(super) struct RecoveryState {
-    /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
-    given_up: RefCell<NodeSet>,
-    /// Where `within` has ended a step.
-    timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
-    /// The returns of failed take-outs, which wait until the files of their hosts are restored.
-    late_returns: RefCell<Vec<Cleanup>>,
-    late_pools: RefCell<Vec<(ExecutionContext, Vec<ServiceTarget>)>>,
-}
-
 /// Repairs what a failure or an interruption has left half done.
 #[derive(Clone, Copy)]
 pub(super) struct Recovery<'r, 'w> {
     pub run: &'r Executor<'w>,
+}
+
+impl<'w> Executor<'w> {
+    pub(super) fn recovery(&self) -> Recovery<'_, 'w> {
+        Recovery { run: self }
+    }
 }
 
 impl Recovery<'_, '_> {

@@ -27,6 +27,12 @@ pub(super) struct Services<'r, 'w> {
     pub run: &'r Executor<'w>,
 }
 
+impl<'w> Executor<'w> {
+    pub(super) fn services(&self) -> Services<'_, 'w> {
+        Services { run: self }
+    }
+}
+
 impl<'w> Services<'_, 'w> {
     /// `stop`, `start`, `restart`, `status` on the node in hand.
     pub(super) async fn service(&self, context: &ExecutionContext, call: &ServiceCall) -> StepOutcome {

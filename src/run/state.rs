@@ -1,15 +1,17 @@
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use foldhash::HashMap;
 
-use super::cleanup::Owed;
-use super::execution_context::BodyId;
+use super::cleanup::{Cleanup, Owed};
+use super::execution_context::{BodyId, ExecutionContext};
 use super::gate::GateState;
 use super::resume::state_comparison::OpeningGuard;
 use super::stopped::Stopped;
+use crate::diagnostic::Span;
 use crate::evaluate::Groups;
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{RunFailure, StepPlace};
 use crate::plan::ServiceTarget;
 use crate::transport::StepPath;
@@ -60,6 +62,18 @@ pub(super) struct State {
     /// The `undo` and `finally` blocks that have failed, each with its path.
     pub failed_cleanups: Vec<(StepPath, RunFailure)>,
     pub restarts_after_copy: Vec<Rc<RestartAfterCopy>>,
+}
+
+/// What the run has yet to repair, and what it must leave alone.
+#[derive(Default)]
+pub(super) struct RecoveryState {
+    /// Hosts that have failed or were skipped. The run does not start what it has stopped there.
+    pub given_up: RefCell<NodeSet>,
+    /// Where `within` has ended a step.
+    pub timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
+    /// The returns of failed take-outs, which wait until the files of their hosts are restored.
+    pub late_returns: RefCell<Vec<Cleanup>>,
+    pub late_pools: RefCell<Vec<(ExecutionContext, Vec<ServiceTarget>)>>,
 }
 
 /// A restart that an `undo` of a `copy` must follow with a start.

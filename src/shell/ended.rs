@@ -17,6 +17,8 @@ pub(crate) struct Ended {
     pub interrupted: Vec<String>,
     /// The units that were disabled or masked. That stops none.
     disabled: Vec<String>,
+    /// The names that are of mounts or of the network.
+    no_units: Vec<String>,
     /// Whether a package was removed. Nothing tells which units that had.
     pub has_removals: bool,
     /// Whether a container or a process is among them. No unit tells which ports those had.
@@ -48,6 +50,9 @@ impl Ended {
                         names.push(String::new());
                     }
                     ended.note_units(words);
+                    if ["umount", "ip", "ifdown"].contains(&own_name(words[0])) {
+                        ended.no_units.extend(names.clone());
+                    }
                     for list in [&mut ended.names, &mut ended.started, &mut containers] {
                         list.retain(|it| !names.contains(it));
                     }
@@ -110,6 +115,12 @@ impl Ended {
         });
         let names = self.names.iter().map(String::as_str).chain(processes);
         names.filter(|name| !name.is_empty() && !self.started.iter().any(|it| it == name))
+    }
+
+    /// Those of the names that may mean a unit.
+    pub fn unit_names(&self) -> impl Iterator<Item = &str> {
+        self.names()
+            .filter(|name| !self.no_units.iter().any(|it| it == name))
     }
 
     /// Whether a unit is ended only from the next boot on.

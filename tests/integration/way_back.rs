@@ -99,6 +99,8 @@ impl Row {
             }
             Some(0) if self.fault != "none" || !state("log").is_empty() => return None,
             Some(1 | 4 | 9) if self.fault != "none" => return None,
+            // The command leaves the unit down, and succeeds. So there is no second attempt, and nothing confirms its return.
+            Some(4) if self.way == UNKNOWN_COMMAND && surrounding == "second-attempt" => return None,
             other => format!("exit code {other:?}"),
         };
         let printed = [output.stdout, output.stderr].concat();

@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime};
 use clap::{Args, ValueEnum};
 
 use crate::driver::{ConnectionOptions, LockOptions, read_until};
+use crate::journal::Parking;
 use crate::project::{InventoryChoice, Project, ProjectError};
-use crate::run::Parking;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum Format {

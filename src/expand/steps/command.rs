@@ -135,10 +135,10 @@ impl Expander<'_> {
             name.starts_with(|it: char| it.is_ascii_alphanumeric() || it == '@')
                 && !name.contains(['/', '$', ' '])
         };
-        let gone = words(ended.names().filter(is_unit).collect());
+        let gone = words(ended.unit_names().filter(is_unit).collect());
         let stopped = words(
             ended
-                .names()
+                .unit_names()
                 .filter(is_unit)
                 .filter(|it| !ended.only_disables(it))
                 .collect(),

@@ -239,9 +239,6 @@ impl Expander<'_> {
                 format!("\"${kept}\"")
             }
         };
-        if !self.plan.inventory.is_simulated {
-            all.push(vec!["check_for_crashes".to_owned()]);
-        }
         all.push(vec![format!(
             "ask_person outage {name} \"Begin an outage of {cluster}? Reason: \"{why}"
         )]);

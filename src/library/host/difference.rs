@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use super::{HostState, Unit};
+use crate::messages;
 
 /// For how many seconds a service that has started must stay up.
 const STEADY: u64 = 10;
@@ -50,13 +51,14 @@ impl fmt::Display for Difference {
         match self {
             Difference::Failed(unit) => write!(out, "{unit} has failed"),
             Difference::CrashLoop(unit) => write!(out, "{unit} keeps crashing"),
-            Difference::Stopped(unit) => write!(out, "{unit} no longer runs"),
+            Difference::Stopped(unit) => write!(out, "{unit} {}", messages::no_longer_runs()),
             Difference::NotFound(unit) => write!(
                 out,
-                "{unit} no longer runs, and its unit file is missing or masked"
+                "{unit} {}, and its unit file is missing or masked",
+                messages::no_longer_runs()
             ),
-            Difference::Starting(unit) => write!(out, "{unit} has not finished starting"),
-            Difference::Unsteady(unit) => write!(out, "{unit} has only just started"),
+            Difference::Starting(unit) => write!(out, "{unit} {}", messages::is_not_up_yet()),
+            Difference::Unsteady(unit) => write!(out, "{unit} {}", messages::has_just_started()),
             Difference::Mount(path) => write!(out, "{path} is not mounted"),
             Difference::ReadOnly(path) => write!(out, "{path} is mounted read-only"),
             Difference::Port(port) => write!(out, "nothing listens on {port}"),

@@ -3,7 +3,8 @@ export LC_ALL=C
 [ -d /run/systemd/system ] || exit 0
 
 # logind keeps a file for each lock. Its reply has what, who, why and mode in quotes, and then two numbers.
-if [ -n "$(ls /run/systemd/inhibit 2>/dev/null)" ]; then
+set -- /run/systemd/inhibit/*
+if [ -e "$1" ]; then
     locks=$(busctl call org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager ListInhibitors) || exit 1
     printf '%s\n' "$locks" | awk '{
         gsub(/\\\\/, "/"); gsub(/\\"/, "\047"); count = split($0, part, "\"")

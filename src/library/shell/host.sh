@@ -66,16 +66,20 @@ fi
     }' || exit 1
 
 if command -v ip >/dev/null; then
-    addresses=$(ip -o address) || exit 1
-    {
-        ip -o -d link | sed 's/^/link /'
-        printf '%s\n' "$addresses" | sed 's/^/address /'
-        # A route with another protocol belongs to the kernel, to DHCP or to a routing daemon. A kernel may lack IPv6 or rules.
-        for family in -4 -6; do
-            for protocol in boot static; do ip -o $family route show table all proto $protocol; done | sed 's/^/route /'
-            ip $family rule | sed "s/^/rule $family /"
-        done
-    } 2>/dev/null | awk '
+    label() {
+        kind=$1
+        shift
+        lines=$(ip "$@") && printf '%s\n' "$lines" | awk -v kind="$kind" 'NF { print kind, $0 }'
+    }
+    # A route with another protocol belongs to the kernel, to DHCP or to a routing daemon.
+    routes() { label route -o "$1" route show table all proto boot && label route -o "$1" route show table all proto static; }
+    # The `ip` of BusyBox has no details, and a kernel may lack IPv6 or rules.
+    network=$(
+        { label link -o -d link 2>/dev/null || label link -o link; } && label address -o address && routes -4 || exit 1
+        [ ! -e /proc/net/if_inet6 ] || routes -6 || exit 1
+        for family in -4 -6; do label "rule $family" $family rule 2>/dev/null || :; done
+    ) || exit 1
+    printf '%s\n' "$network" | awk '
         function after(word,    at) { for (at = 2; at < NF; at++) if ($at == word) return $(at + 1) }
         $1 == "link" {
             sub(/[@:].*/, "", $3); print "link", $3

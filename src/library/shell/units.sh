@@ -55,7 +55,8 @@ list() {
 all_units() {
     can_ask || return 0
     list "$@" || exit 1
-    lingering=$(ls /var/lib/systemd/linger 2>/dev/null)
+    lingering=''
+    [ ! -r /var/lib/systemd/linger ] || lingering=$(ls /var/lib/systemd/linger) || exit 1
     for user in $lingering; do
         uid=$(id -u -- "$user" 2>/dev/null) || continue
         echo "linger $uid $user"

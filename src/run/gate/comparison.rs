@@ -10,22 +10,23 @@ use futures_util::stream::{self, StreamExt};
 
 use super::Baseline;
 use super::crash_watch::CrashWatch;
+use super::host_reading::{probe, read, read_host};
 use crate::check::meet;
-use crate::evaluate::{Ask, Reply, error_summary};
+use crate::evaluate::{Reply, error_summary};
 use crate::inventory::NodeName;
 use crate::inventory::Revision;
 use crate::journal::{BEFORE_THE_WORK, EventKind, RunFailureKind};
 use crate::library::{Difference, Excuse, HostState, Watch};
+use crate::messages;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::progress::Progress;
 use crate::shell::Ended;
-use crate::value::{CommandKind, CommandLine, Privilege, quote};
+use crate::value::{CommandKind, CommandLine, quote};
 
 /// The name for `--override`.
 pub(crate) const HOST_DIFFERS: &str = "host-differs";
 
-const READ_LIMIT: Duration = Duration::from_secs(60);
 pub(super) const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// How long a host may take to start its services and open their ports.
 const PATIENCE: Duration = Duration::from_secs(5 * 60);
@@ -76,10 +77,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             (_, Ok(state)) => Some(state),
             // The work may be the repair of a dead host.
             (Reply::Silent(_), Err(why)) => {
-                self.note(format!(
-                    "{} cannot be compared before and after the work: {why}",
-                    self.node
-                ));
+                self.note(messages::host_not_compared(&self.node, &why));
                 None
             }
             (_, Err(why)) => {
@@ -489,55 +487,5 @@ impl<'c, 'w> Comparison<'c, 'w> {
             "to accept the host as it is, pass --override {HOST_DIFFERS}@{}=\"why\"",
             self.node
         )
-    }
-}
-
-/// Sends a reading as root where the run may, and returns whether it did.
-pub(super) async fn read_host(
-    run: &Executor<'_>,
-    there: &ExecutionContext,
-    command: CommandLine,
-) -> (Reply, bool) {
-    let installation = &run.plan.inventory.installation;
-    let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
-    let as_root = there.as_root || there.node().is_some_and(may_become);
-    match probe(run, there, command.clone(), as_root).await {
-        // The sudoers may allow no shell.
-        Reply::Silent(_) if as_root => (probe(run, there, command, false).await, false),
-        reply => (reply, as_root),
-    }
-}
-
-async fn probe(run: &Executor<'_>, there: &ExecutionContext, command: CommandLine, as_root: bool) -> Reply {
-    let ask = Ask {
-        node: there.node().cloned(),
-        command: with_user(command, as_root),
-        limit: READ_LIMIT,
-        input: None,
-    };
-    run.ask(there, &ask).await
-}
-
-pub(super) fn with_user(command: CommandLine, as_root: bool) -> CommandLine {
-    command.with_privilege(if as_root {
-        Privilege::Root
-    } else {
-        Privilege::Exempt
-    })
-}
-
-pub(super) fn read(reply: &Reply) -> Result<HostState, String> {
-    match reply {
-        Reply::Ran {
-            status,
-            output,
-            errors,
-        } => HostState::read(output).filter(|_| *status == 0).ok_or_else(|| {
-            format!(
-                "the command ended with status {status}{}",
-                error_summary(errors, "")
-            )
-        }),
-        Reply::Silent(why) => Err(why.clone()),
     }
 }

@@ -1,7 +1,8 @@
 //! Starts the units that ran before the work, and that nothing else would start before the host is compared.
 
 use super::Baseline;
-use super::comparison::{Comparison, LOOK_EVERY, with_user};
+use super::comparison::{Comparison, LOOK_EVERY};
+use super::host_reading::with_user;
 use crate::library::{Difference, HostState, Watch};
 use crate::run::act::Act;
 use crate::run::execution_context::{ExecutionContext, Interrupt};

@@ -41,6 +41,7 @@ pub(super) mod count;
 pub(super) mod crash_watch;
 mod dependents;
 pub(super) mod forecast;
+mod host_reading;
 pub(super) mod inhibitors;
 mod missing_units;
 pub(super) mod overrides;
@@ -88,6 +89,12 @@ impl From<Refusal> for Interrupt {
 #[derive(Clone, Copy)]
 pub(super) struct Gate<'r, 'w> {
     pub run: &'r Executor<'w>,
+}
+
+impl<'w> Executor<'w> {
+    pub(super) fn gate(&self) -> Gate<'_, 'w> {
+        Gate { run: self }
+    }
 }
 
 impl<'r, 'w> Gate<'r, 'w> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use super::crash_watch::WatchedUnits;
+use super::crash_watch::watched::WatchedUnits;
 use super::tokens::Tokens;
 use crate::inventory::NodeName;
 use crate::library::HostState;

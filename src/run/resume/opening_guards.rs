@@ -45,6 +45,12 @@ pub(in crate::run) struct OpeningGuards<'r, 'w> {
     pub run: &'r Executor<'w>,
 }
 
+impl<'w> Executor<'w> {
+    pub(in crate::run) fn opening_guards(&self) -> OpeningGuards<'_, 'w> {
+        OpeningGuards { run: self }
+    }
+}
+
 impl OpeningGuards<'_, '_> {
     /// Whether the walk has yet to pass the first change of this host's block, or else of the run.
     fn is_opening(&self, context: &ExecutionContext) -> bool {

@@ -38,6 +38,12 @@ pub(in crate::run) struct Reconciler<'r, 'w> {
     pub run: &'r Executor<'w>,
 }
 
+impl<'w> Executor<'w> {
+    pub(in crate::run) fn reconciler(&self) -> Reconciler<'_, 'w> {
+        Reconciler { run: self }
+    }
+}
+
 impl Reconciler<'_, '_> {
     /// Notes that a command of the runbook may have started a service, so that it is no surprise if it runs.
     pub(in crate::run) fn expect_running(&self, target: &ServiceTarget, node: &NodeName) {

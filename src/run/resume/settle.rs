@@ -22,6 +22,12 @@ pub(in crate::run) struct Settler<'r, 'w> {
     pub run: &'r Executor<'w>,
 }
 
+impl<'w> Executor<'w> {
+    pub(in crate::run) fn settler(&self) -> Settler<'_, 'w> {
+        Settler { run: self }
+    }
+}
+
 impl Settler<'_, '_> {
     /// Finds out whether an act was done: by its own probe, or from a person.
     pub(in crate::run) async fn settle(

@@ -64,15 +64,16 @@ pub fn of_library() -> Vec<ShellCommand> {
     let mut modules = Vec::from_iter(shipped.chain(read("scripts", "runbook")));
     // It needs real files and a real run; see `failing_programs.rs`.
     modules.retain(|(name, _)| name != "files");
-    let programs = read("src/library/shell", "sh")
-        .into_iter()
-        .map(|(name, text)| ShellCommand {
-            title: format!("shell/{name}.sh"),
-            statuses: vec![0],
-            expect: None,
-            is_program: true,
-            pieces: vec![Piece::Code(format!("program={}\n", quote(&text)))],
-        });
+    let mut programs = BTreeMap::from_iter(read("src/library/shell", "sh"));
+    // A host is read by both in one command.
+    programs.insert("host".to_owned(), programs["units"].clone() + &programs["host"]);
+    let programs = programs.into_iter().map(|(name, text)| ShellCommand {
+        title: format!("shell/{name}.sh"),
+        statuses: vec![0],
+        expect: None,
+        is_program: true,
+        pieces: vec![Piece::Code(format!("program={}\n", quote(&text)))],
+    });
     programs.chain(of_modules(&modules)).collect()
 }
 

@@ -10,7 +10,7 @@ read_host() {
     read_units "$work/units.$node" all_units
     case $? in
     # The work may be the repair of a dead node.
-    2) say "  $node cannot be compared before and after the work, because it does not answer" ;;
+    2) say "  @host_not_compared($node, no answer)" ;;
     1) refuse host-differs "cannot read the units of $node to compare them afterwards" ;;
     esac
 }
@@ -40,11 +40,11 @@ list_differences() {
             if ($2 == "failed" && $3 != "passing" && has_manager && was[$1] !~ /failed|looping/) print (is_booting ? "wait" : "fault"), $1, $4, $6, "has failed"
             else if (!ran || ($2 == "idle" && sort[$1] == "demand") || ($2 == "missing" && has_removals)) next
             else if ($4 + 0 >= (is_new_boot ? 0 : crashes[$1]) + 3) print "fault", $1, $4, $6, "keeps crashing"
-            else if ($2 == "starting" || $2 == "looping") print "wait", $1, $4, $6, "has not finished starting"
-            else if ($2 != "running") print (is_booting ? "wait" : "gone"), $1, $4, $6, "no longer runs"
-            else if ((is_new_boot || $6 != start[$1]) && sort[$1] != "demand") print "new", $1, $4 + 0, $6, "has only just started"
+            else if ($2 == "starting" || $2 == "looping") print "wait", $1, $4, $6, "@is_not_up_yet()"
+            else if ($2 != "running") print (is_booting ? "wait" : "gone"), $1, $4, $6, "@no_longer_runs()"
+            else if ((is_new_boot || $6 != start[$1]) && sort[$1] != "demand") print "new", $1, $4 + 0, $6, "@has_just_started()"
         }
-        END { for (unit in was) if (!(unit in is_seen) && was[unit] == "running" && sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "no longer runs" }
+        END { for (unit in was) if (!(unit in is_seen) && was[unit] == "running" && sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "@no_longer_runs()" }
     ' "$work/units.$node" "$work/units_now.$node" | sort | while read -r verdict unit rest; do
         if is_listed_unit "$work/ignored.$node" "$unit"; then continue; fi
         find_unit "$work/units.$node" "$unit" || unit_needs=''

@@ -61,6 +61,7 @@ ask_at_terminal() {
 # Asks the operator and fails unless the answer is yes.
 ask_person() {
     goes_on || return 1
+    [ "$1" != outage ] || check_for_crashes || return 1 # if look_last
     ask "$1" "$2" "$3"
     forget_services # if remember_state
     say "${about:+$about: }$3 — $reply"

@@ -22,7 +22,7 @@ read_units() {
         esac
         awk -F '\t' '
             function or_dash(text) { return text == "" ? "-" : text }
-            /^boot / { split($0, words, " "); boot = words[2] }
+            /^boot / { split($0, field, " "); boot = field[2] }
             /^systemd/ { manager = $0; gsub(/ /, ":", manager) }
             /^unit / {
                 split("", has)
@@ -124,13 +124,18 @@ list_units() {
         print $0 (/[.](service|socket|timer|path|target|mount|automount|swap|slice|scope)$/ ? "" : ".service") }'
 }
 
+# Whether a name matches a pattern of the shell.
+fits_glob() {
+    eval 'case $1 in $2) return 0 ;; esac'
+    return 1
+}
+
 # Ends the watch of units that a command is about to end or restart, and of the services that they belong to.
 forget_units() {
     list_units "$@" | while read -r unit; do
         for watch_file in "$work/watched/$node"/*; do
-            # shellcheck disable=SC2254 # it may be a pattern
             case ${watch_file##*/} in
-            unit.$unit) rm -f "$watch_file" ;;
+            unit.*) if fits_glob "${watch_file##*/}" "unit.$unit"; then rm -f "$watch_file"; fi ;;
             service.*) if sed 1,2d "$watch_file" | tr -d "'" | tr ' ' '\n' | grep -qxF -e "$unit" -e "${unit%.service}"; then rm -f "$watch_file"; fi ;;
             esac
         done
@@ -159,8 +164,7 @@ note_removal() {
 is_listed_unit() {
     [ -e "$1" ] || return 1
     while read -r unit_pattern; do
-        # shellcheck disable=SC2254 # it is a pattern
-        case ${2#*/} in $unit_pattern | $unit_pattern.service) return 0 ;; esac
+        if fits_glob "${2#*/}" "$unit_pattern" || fits_glob "${2#*/}" "$unit_pattern.service"; then return 0; fi
     done <"$1"
     return 1
 }
@@ -169,8 +173,9 @@ is_listed_unit() {
 note_units() {
     : >"$work/launching.$node"
     rm -f "$work/booted.$node"
-    # shellcheck disable=SC2046 # the names are plain words
-    set -- $(list_units "$@" | grep -v '[*?]')
+    launched_units=$(list_units "$@" | grep -v '[*?]')
+    set --
+    for unit in $launched_units; do set -- "$@" "$unit"; done
     read_units "$work/seen$body.units" these_units "$@" || return 0
     for unit in "$@"; do
         find_unit "$work/seen$body.units" "$unit" || continue
@@ -253,7 +258,6 @@ judge_unit() {
 
 # Whether the runbook has ended the unit of the last `find_unit`, or one that it needs.
 is_ended_unit() {
-    # shellcheck disable=SC2086 # a list of names
     for needed in "$1" $unit_needs; do
         if is_listed_unit "$work/ended.$node" "$needed"; then return 0; fi
     done

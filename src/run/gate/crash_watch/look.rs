@@ -12,11 +12,12 @@ use crate::library::{Health, HostState, UnitState};
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
-use crate::run::gate::comparison::with_user;
+use crate::run::gate::host_reading::{self, with_user};
 use crate::syntax::ServiceAction;
 use crate::value::write_duration;
 
-use super::{CrashWatch, Subject, Watched, is_pattern};
+use super::watched::{Subject, Watched};
+use super::{CrashWatch, is_pattern};
 
 /// The name for `--override`.
 pub(crate) const CRASH_LOOP: &str = "crash-loop";
@@ -170,7 +171,7 @@ impl CrashWatch<'_, '_> {
             None,
         );
         if is_read {
-            host = crate::run::gate::comparison::read(&run.probe_status(&there, &node, command).await).ok();
+            host = host_reading::read(&run.probe_status(&there, &node, command).await).ok();
         }
         let mut seen = Vec::new();
         for (key, mut watched) in due {

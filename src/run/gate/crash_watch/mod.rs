@@ -2,15 +2,15 @@
 //! crash while the run is on the next host.
 
 mod look;
+pub(super) mod watched;
 
 use std::cell::RefMut;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::comparison::read_host;
+use super::host_reading::{read, read_host};
 use crate::check::meet;
 use crate::inventory::NodeName;
-use crate::journal::StepPlace;
 use crate::library::{HostState, RestartedUnit};
 use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
@@ -18,43 +18,7 @@ use crate::run::executor::Executor;
 use crate::shell::Ended;
 use crate::syntax::ServiceAction;
 pub(crate) use look::CRASH_LOOP;
-
-#[derive(Debug, Clone, Default)]
-pub(super) struct WatchedUnits {
-    /// By host, and by the name of the unit or the key of the service.
-    all: BTreeMap<(NodeName, String), Watched>,
-    /// The units that commands have stopped, and not started again.
-    stopped: BTreeSet<(NodeName, String)>,
-    /// The hosts that have booted, each with the units that were stopped or restarted since.
-    booted: BTreeMap<NodeName, Vec<String>>,
-}
-
-#[derive(Debug, Clone)]
-struct Watched {
-    name: String,
-    subject: Subject,
-    /// The names or patterns under which systemd knows it.
-    units: Vec<String>,
-    /// The step that has started it.
-    place: StepPlace,
-    as_root: bool,
-    since: Duration,
-    /// The last look holds until then.
-    fresh_until: Duration,
-    /// Whether its own host is working on it, so that other hosts must not judge it.
-    is_paused: bool,
-    /// Whether a later step may have switched its host off.
-    may_be_off: bool,
-    /// Whether a boot or an outage has started it, so that it may have crashed before it came up.
-    is_cold: bool,
-}
-
-#[derive(Debug, Clone)]
-enum Subject {
-    /// Its own `status` tells, which also knows containers and instances.
-    Service(ServiceTarget),
-    Unit(RestartedUnit),
-}
+use watched::{Subject, Watched, WatchedUnits};
 
 /// The units that a command is about to start, stop or restart.
 #[derive(Default)]
@@ -65,33 +29,6 @@ pub(in crate::run) struct UnitChange {
 }
 
 pub(in crate::run) struct CrashWatch<'r, 'w>(pub &'r Executor<'w>);
-
-impl Watched {
-    fn new(context: &ExecutionContext, name: String, subject: Subject, since: Duration) -> Watched {
-        Watched {
-            units: vec![name.clone()],
-            name,
-            subject,
-            place: StepPlace {
-                span: context.caller,
-                ..context.place()
-            },
-            as_root: context.as_root,
-            since,
-            fresh_until: Duration::ZERO,
-            is_paused: false,
-            may_be_off: false,
-            is_cold: context.outage.is_some(),
-        }
-    }
-
-    fn is_ended_by(&self, ended: &Ended) -> bool {
-        let is_interrupted = |unit: &str| ended.interrupted.iter().any(|it| meet(it, unit));
-        self.units
-            .iter()
-            .any(|unit| ended.has(unit, meet) || is_interrupted(unit))
-    }
-}
 
 impl CrashWatch<'_, '_> {
     /// A simulated host has only what modules model.
@@ -274,7 +211,7 @@ impl CrashWatch<'_, '_> {
                 .extend(names.iter().map(|it| ((*it).to_owned(), RestartedUnit::unseen())));
         } else if !names.is_empty() {
             let (reply, as_root) = read_host(self.0, &there, command).await;
-            let before = super::comparison::read(&reply).unwrap_or_default();
+            let before = read(&reply).unwrap_or_default();
             change.as_root = as_root;
             for name in names {
                 let Some(mut unit) = RestartedUnit::before_command(name, &before) else {

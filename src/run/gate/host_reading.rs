@@ -1,0 +1,66 @@
+//! Asks a host for its state, for the comparison and the watch for crashes.
+
+use std::time::Duration;
+
+use crate::evaluate::{Ask, Reply, error_summary};
+use crate::library::HostState;
+use crate::run::execution_context::ExecutionContext;
+use crate::run::executor::Executor;
+use crate::value::{CommandLine, Privilege};
+
+const READ_LIMIT: Duration = Duration::from_secs(60);
+
+/// Sends a reading as root where the run may, and returns whether it did.
+pub(super) async fn read_host(
+    run: &Executor<'_>,
+    there: &ExecutionContext,
+    command: CommandLine,
+) -> (Reply, bool) {
+    let installation = &run.plan.inventory.installation;
+    let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
+    let as_root = there.as_root || there.node().is_some_and(may_become);
+    match probe(run, there, command.clone(), as_root).await {
+        // The sudoers may allow no shell.
+        Reply::Silent(_) if as_root => (probe(run, there, command, false).await, false),
+        reply => (reply, as_root),
+    }
+}
+
+pub(super) async fn probe(
+    run: &Executor<'_>,
+    there: &ExecutionContext,
+    command: CommandLine,
+    as_root: bool,
+) -> Reply {
+    let ask = Ask {
+        node: there.node().cloned(),
+        command: with_user(command, as_root),
+        limit: READ_LIMIT,
+        input: None,
+    };
+    run.ask(there, &ask).await
+}
+
+pub(super) fn with_user(command: CommandLine, as_root: bool) -> CommandLine {
+    command.with_privilege(if as_root {
+        Privilege::Root
+    } else {
+        Privilege::Exempt
+    })
+}
+
+pub(super) fn read(reply: &Reply) -> Result<HostState, String> {
+    match reply {
+        Reply::Ran {
+            status,
+            output,
+            errors,
+        } => HostState::read(output).filter(|_| *status == 0).ok_or_else(|| {
+            format!(
+                "the command ended with status {status}{}",
+                error_summary(errors, "")
+            )
+        }),
+        Reply::Silent(why) => Err(why.clone()),
+    }
+}
