@@ -319,7 +319,7 @@ impl Ledger {
         for what in kinds.skip(length.map_or(0, |it| events.len() - 1 - it)) {
             match what {
                 EventKind::NodeStarted { node, path, .. } if path.bodies().count() == 1 => {
-                    _ = worked.remove(node)
+                    worked.remove(node);
                 }
                 EventKind::StepStarted { place, .. } => {
                     place.node.iter().for_each(|it| worked.insert(it.clone()))
