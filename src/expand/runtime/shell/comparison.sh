@@ -96,9 +96,7 @@ await_inhibitors() {
     blocked_since=$now has_told=''
     while :; do
         (
-            as_root='' limit=''
-            stays_login=yes # with become
-            probe "$node" "$(reboot_program)"
+            probe_as_login "$(reboot_program)"
             cp "$answer.out" "$work/seen$body"
             # The reboot itself fails on a node that does not answer.
             case $outcome in 0 | unreachable | unknown) ;; *) exit 1 ;; esac

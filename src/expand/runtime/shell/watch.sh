@@ -1,6 +1,6 @@
 # Probes the current node without sudo, since the sudoers may allow no shell. Call it in a subshell.
 probe_as_login() {
-    as_root=''
+    as_root='' limit=''
     stays_login=yes # with become
     probe "$node" "$1"
 }
