@@ -37,8 +37,8 @@ for item in $used; do
   case $file in /lib* | /usr/lib*) ;; *) [ -e "$file" ] || continue ;; esac
   [ "$pid" != "$last" ] || continue
   last=$pid
-  # A container has its own files.
-  [ "/proc/$pid/root" -ef / ] || continue
+  # A container has its own files. A daemon that has only changed its root has loaded those of the host.
+  [ "/proc/$pid/root" -ef / ] || [ "/proc/$pid/ns/mnt" -ef /proc/1/ns/mnt ] || continue
   if [ ! -d /run/systemd/system ]; then
     { read -r stat <"/proc/$pid/stat" && read -r name <"/proc/$pid/comm"; } 2>/dev/null || continue
     case ${stat##*) ? } in [01]" "*) echo "reboot ${name%% *}" ;; esac
