@@ -14,7 +14,7 @@ pub(crate) struct Parking {
 }
 
 impl Parking {
-    /// Who has asked for a pause, and why.
+    /// The name and the reason that `quorate pause` has recorded.
     pub fn pause(&self) -> Option<String> {
         std::fs::read_to_string(self.pause_file.as_ref()?).ok()
     }
