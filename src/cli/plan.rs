@@ -10,7 +10,8 @@ use crate::inventory::Inventory;
 use crate::library::Shipped;
 use crate::plan::resolve::When;
 use crate::preview::{
-    PreviewContext, PreviewItem, ScriptOptions, declares_secret, preview_plan, write_preview, write_script,
+    PreviewContext, PreviewItem, ScriptOptions, declares_secret, preview_plan, write_preview,
+    write_preview_on_screen, write_script,
 };
 use crate::project::{InventoryChoice, Project};
 use crate::report::{escape_markdown, write_fenced};
@@ -48,12 +49,15 @@ pub(super) fn show_plan(flags: &PlanFlags, color: Color) -> Result<Exit, Stop> {
     print(&match flags.format {
         PlanFormat::Human => format!(
             "{}{}",
-            write_preview(&[PreviewItem::Remark {
-                text: format!(
-                    "{heading}. A run stops if a guard, command or wait fails. Guard names are in [brackets]."
-                ),
-            }]),
-            write_preview(&items)
+            write_preview_on_screen(
+                &[PreviewItem::Remark {
+                    text: format!(
+                        "{heading}. A run stops if a guard, command or wait fails. Guard names are in [brackets]."
+                    ),
+                }],
+                0
+            ),
+            write_preview_on_screen(&items, 0)
         ),
         PlanFormat::Markdown => format!(
             "# Plan: {}\n\n{}",
@@ -110,7 +114,7 @@ fn print_script(flags: &PlanFlags, prepared: &PreparedPlan, heading: &str) -> Re
     print(&script)?;
     match stops {
         Some(When::Always) => say(
-            "warning: this script could not finish, so it stops at once; use `quorate run`, or `quorate expand` for a script that needs no quorate\n",
+            "warning: this script could not finish, so it stops at once; `quorate expand --plain` lists the commands to type\n",
         ),
         Some(_) => {
             say("warning: this script may stop at steps that need `quorate run`; read it before you run it\n")

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::arguments::Color;
 use crate::diagnostic::Style;
+use crate::diagnostic::screen::fit_to_screen;
 
 /// How long a full stream is left alone.
 const FULL_PAUSE: Duration = Duration::from_millis(2);
@@ -140,7 +141,7 @@ pub(super) fn print_bytes(mut rest: &[u8]) -> io::Result<()> {
 /// Writes what is said about it, to standard error.
 pub(super) fn say(text: &str) {
     // There is nobody to be told that nobody listens.
-    let _ = io::stderr().write_all(text.as_bytes());
+    let _ = io::stderr().write_all(fit_to_screen(text).as_bytes());
 }
 
 /// How problems are drawn on standard error.

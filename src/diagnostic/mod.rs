@@ -5,6 +5,7 @@
 
 mod problems;
 mod render;
+pub(crate) mod screen;
 mod source_map;
 mod span;
 mod suggest;

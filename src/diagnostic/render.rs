@@ -5,7 +5,7 @@ use super::text::neutralise_text;
 use super::{Problem, Problems, SourceMap};
 
 /// A blank at which no row is broken.
-const KEPT_BLANK: &str = "\u{a0}";
+pub(super) const KEPT_BLANK: &str = "\u{a0}";
 
 /// How problems are drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +32,7 @@ pub fn render_problem(problem: &Problem, sources: &SourceMap, style: Style) -> S
         Style::Plain => GraphicalTheme::unicode_nocolor(),
     };
     let handler = GraphicalReportHandler::new_themed(theme)
-        .with_width(100)
+        .with_width(super::screen::screen_width().map_or(100, |it| it.min(100)))
         // Paths and commands are copied from here: they break at blanks alone.
         .with_word_separator(WordSeparator::AsciiSpace)
         .with_word_splitter(WordSplitter::NoHyphenation)
@@ -51,7 +51,7 @@ pub fn keep_on_one_row(command: &str) -> String {
 }
 
 /// A help in which each command stays on one row: what stands between back quotes, and what begins with `quorate`.
-fn keep_commands(help: &str) -> String {
+pub(super) fn keep_commands(help: &str) -> String {
     let parts: Vec<&str> = help.split('`').collect();
     // A back quote that nothing closes is one of another program.
     let is_paired = parts.len() % 2 == 1;

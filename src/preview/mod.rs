@@ -24,7 +24,7 @@ pub(crate) use comments::{condition_comment, pause_purpose, read_whether};
 pub(crate) use english::{DescribedParameter, fill_description};
 pub(crate) use script::{ScriptOptions, write_script};
 pub(crate) use secrets::declares_secret;
-pub(crate) use text::{Hosts, fold_commands};
+pub(crate) use text::{Hosts, fold_commands, write_preview_on_screen};
 pub use text::{write_commands, write_preview};
 
 /// Something that a plan will do, or that decides about it.

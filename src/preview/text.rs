@@ -1,5 +1,5 @@
 use super::items::title_of;
-use super::wrap::wrap;
+use super::wrap::{LONGEST_LINE, wrap};
 use super::{PreviewItem, When};
 use crate::diagnostic::text::{is_harmful, neutralise_text, spell_for_shell};
 use crate::inventory::{Inventory, NodeName, NodeSet, name_node};
@@ -11,6 +11,16 @@ const BY_HAND: &str = "the run waits while you do this by hand: ";
 
 /// A plan as a person writes it on a wiki page: commands, and comments for all that decides about them.
 pub fn write_preview(items: &[PreviewItem]) -> String {
+    write_wrapped(items, LONGEST_LINE)
+}
+
+/// The same for the terminal, where each line will have so many blanks before it.
+pub(crate) fn write_preview_on_screen(items: &[PreviewItem], indent: usize) -> String {
+    let width = crate::diagnostic::screen::screen_width().map(|it| it - indent);
+    write_wrapped(items, width.unwrap_or(LONGEST_LINE).min(LONGEST_LINE))
+}
+
+fn write_wrapped(items: &[PreviewItem], width: usize) -> String {
     let mut lines = Vec::new();
     write_items(items, Margin::default(), &mut lines);
     if lines.iter().any(|line| line.contains("$node")) {
@@ -18,7 +28,7 @@ pub fn write_preview(items: &[PreviewItem]) -> String {
     }
     lines
         .iter()
-        .map(|line| wrap(neutralise_text(line).trim_end()) + "\n")
+        .map(|line| wrap(neutralise_text(line).trim_end(), width) + "\n")
         .collect()
 }
 

@@ -10,7 +10,7 @@ pub(super) fn write_out(text: &str) {
 /// Writes a line to the person.
 macro_rules! say {
     ($($written:tt)*) => {
-        $crate::repl::speech::write_out(&format!("{}\n", format_args!($($written)*)))
+        $crate::repl::speech::write_out(&$crate::diagnostic::screen::fit_to_screen(&format!("{}\n", format_args!($($written)*))))
     };
 }
 

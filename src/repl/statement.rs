@@ -18,7 +18,7 @@ use crate::journal::{
     Event, EventKind, OverriddenFinding, RunFailure, RunFailureKind, StepPlace, WithOverridden,
 };
 use crate::plan::{Plan, Step, StepId, StepKind};
-use crate::preview::{PreviewContext, preview_plan, write_preview};
+use crate::preview::{PreviewContext, preview_plan, write_preview_on_screen};
 use crate::project::{check_overrides, drop_overridden};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, LiveReport, LiveView, ReportStyle, neutralise_text};
@@ -131,7 +131,7 @@ impl Conversation {
             groups: session_state.all_groups(),
         };
         say!("{}", self.paint.faint("plan:"));
-        for row in write_preview(&preview_plan(plan, context)).lines() {
+        for row in write_preview_on_screen(&preview_plan(plan, context), 2).lines() {
             say!("  {}", neutralise_text(row));
         }
         let options = RunOptions {

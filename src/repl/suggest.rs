@@ -159,6 +159,10 @@ fn read_service_order(text: &str) -> Option<(&str, &str)> {
     is_order.then(|| (action, service.strip_suffix(".service").unwrap_or(service)))
 }
 
+pub(super) fn is_service_command(text: &str) -> bool {
+    text.trim_start().starts_with("service ") && read_service_order(text).is_some()
+}
+
 /// A statement about a service that lacks its nodes, or the `use` of its module. Without `named` nodes that all have
 /// the service, it is for the hosts of the service's group.
 pub(super) fn suggest_for_service(

@@ -5,7 +5,7 @@ use super::session::{CheckedLine, Done};
 use super::shell_line::{Destination, ShellLine, escape_for_shell};
 use super::speech::{say, write_out};
 use super::ssh_line::find_differences;
-use super::suggest::{suggest_for_service, suggest_statement};
+use super::suggest::{is_service_command, suggest_for_service, suggest_statement};
 use crate::report::neutralise_text;
 use crate::run::SessionState;
 use crate::value::Value;
@@ -182,7 +182,8 @@ impl Conversation {
             return true;
         }
         let problem = line.problems.iter().find(|problem| problem.is_error());
-        if let Some(problem) = problem.filter(|_| shell.is_none()) {
+        // `service X stop` is a command of the shell, although it begins like a declaration.
+        if let Some(problem) = problem.filter(|_| shell.is_none() && !is_service_command(text)) {
             say!(
                 "{}",
                 self.paint.bad(&neutralise_text(&problem.finding.to_string()))

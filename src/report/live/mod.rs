@@ -163,6 +163,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             return;
         }
         self.printed_at = self.now;
+        let text = &crate::diagnostic::screen::fit_to_screen(text);
         let written = match &self.view {
             // Nothing is written into a question.
             Some(view) if view.is_aside() => {
