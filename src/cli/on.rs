@@ -13,6 +13,7 @@ use crate::check::conventions::{WATCH, WORKS};
 use crate::diagnostic::Problems;
 use crate::driver::{PARENT_CLUSTER, ROLLING_TITLE, Setting};
 use crate::inventory::{ALL_NODES, NodeSet};
+use crate::project::options::find_inventory;
 use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
 use crate::report::NodeAnswers;
 use crate::run::RunEnvironment;
@@ -208,6 +209,13 @@ fn report_options(flags: &OnFlags, pipes: &Pipes) -> ReportOptions {
 /// The cluster that is meant. To look at hosts by their names needs no inventory.
 fn open_cluster(flags: &OnFlags) -> Result<Project, Stop> {
     let choice = flags.cluster.choice_or(InventoryChoice::Found);
+    if choice == InventoryChoice::Simulated(None)
+        && let Some(Ok(own)) =
+            find_inventory().map(|file| Project::new(&InventoryChoice::SimulatedFile(file)))
+        && read_limit(&flags.nodes, own.inventory()).is_ok()
+    {
+        return Ok(own);
+    }
     match Project::new(&choice) {
         Err(ProjectError::NoInventory { .. }) if !flags.acts() => {
             let nodes = NodeSet::expand(&flags.nodes).map_err(ProjectError::from)?;

@@ -2,43 +2,61 @@
 
 use std::path::Path;
 
+use super::options::find_inventory;
 use super::read::{find_runbook, find_shipped, read_runbook};
 use super::{InventoryChoice, Project, ProjectError};
 use crate::library::Shipped;
 
 impl Project {
-    /// A project in which a script can be checked. If no cluster is chosen, the script gets the simulated cluster of
-    /// the system that it uses.
+    /// A project in which a script can be checked. If no cluster is chosen for a simulation, the script gets the
+    /// inventory of a real run if it fits that, and otherwise the example cluster of the system that it uses.
     ///
     /// # Errors
     ///
     /// [`ProjectError`] when the inventory cannot be found or read.
     pub fn for_script(path: &Path, choice: &InventoryChoice) -> Result<Project, ProjectError> {
+        let script = is_rereadable(path).then(|| read_runbook(path).ok()).flatten();
+        Project::for_text(path, script.as_ref(), choice)
+    }
+
+    /// The same with the script's name and text.
+    pub(super) fn for_text(
+        path: &Path,
+        script: Option<&(String, String)>,
+        choice: &InventoryChoice,
+    ) -> Result<Project, ProjectError> {
         let project = Project::new(choice)?;
-        let is_usual = match choice {
+        let is_open = match choice {
             InventoryChoice::Simulated(None) => true,
             InventoryChoice::FoundOrSimulated => project.is_simulated(),
             _ => false,
         };
-        match is_usual.then(|| find_own_cluster(path)).flatten() {
-            Some(own) => Project::new(&InventoryChoice::Simulated(Some(own.name.into()))),
-            None => Ok(project),
+        let Some((name, text)) = script.filter(|_| is_open) else {
+            return Ok(project);
+        };
+        let fits = |project: &Project| {
+            let mut trial = project.without_scripts();
+            trial.check_named(path, name, text).is_ok() && trial.program().is_some()
+        };
+        let own = match find_inventory().map(|file| Project::new(&InventoryChoice::SimulatedFile(file))) {
+            Some(Ok(own)) if fits(&own) => return Ok(own),
+            own => own,
+        };
+        // A script that can run on the storage cluster has always run there.
+        let other = Shipped::cluster_for(text).filter(|_| is_rereadable(path));
+        let example = match other.filter(|_| find_shipped(path).is_some() || !fits(&project)) {
+            Some(other) => Project::new(&InventoryChoice::Simulated(Some(other.name.into())))?,
+            None => project,
+        };
+        match own {
+            // What is wrong with it is best told in the user's own names.
+            Some(own) if !fits(&example) => own,
+            _ => Ok(example),
         }
     }
 }
 
-fn find_own_cluster(path: &Path) -> Option<&'static Shipped> {
-    if let Some(shipped) = find_shipped(path) {
-        return Shipped::cluster_for(shipped.text);
-    }
-    // Standard input and pipes can be read only once.
-    if path.as_os_str() == "-" || !find_runbook(path).is_file() {
-        return None;
-    }
-    let (name, text) = read_runbook(path).ok()?;
-    let own = Shipped::cluster_for(&text)?;
-    // A script that can run on the storage cluster has always run there.
-    let mut storage = Project::simulated();
-    storage.check_named(path, &name, &text).ok()?;
-    storage.program().is_none().then_some(own)
+/// Standard input and pipes can be read only once.
+fn is_rereadable(path: &Path) -> bool {
+    find_shipped(path).is_some() || (path.as_os_str() != "-" && find_runbook(path).is_file())
 }

@@ -79,9 +79,9 @@ impl Project {
     ///
     /// [`ProjectError`] when the inventory or the script cannot be found or read.
     pub fn open(path: &Path, choice: &InventoryChoice) -> Result<(Project, Problems), ProjectError> {
-        let (name, text) = read_runbook(path)?;
-        let mut project = Project::for_script(path, choice)?;
-        let problems = project.check_named(path, &name, &text)?;
+        let script = read_runbook(path)?;
+        let mut project = Project::for_text(path, Some(&script), choice)?;
+        let problems = project.check_named(path, &script.0, &script.1)?;
         Ok((project, problems))
     }
 

@@ -107,7 +107,7 @@ fn read_file(path: &Path) -> Result<Inventory, ProjectError> {
     Ok(read_inventory_at(written, &Machine)?)
 }
 
-fn find_inventory() -> Option<PathBuf> {
+pub(crate) fn find_inventory() -> Option<PathBuf> {
     // An empty variable is as good as none, as it is for other tools.
     let named = std::env::var_os("QUORATE_INVENTORY").filter(|path| !path.is_empty());
     named.map(PathBuf::from).or_else(|| {

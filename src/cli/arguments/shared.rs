@@ -28,7 +28,7 @@ pub(in crate::cli) struct ClusterFlags {
     /// The inventory file. By default, quorate tries $QUORATE_INVENTORY, then ./cluster.toml, then /etc/quorate/cluster.toml.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
-    /// Use a simulated cluster, built from FILE or from the inventory given with -i. If you give neither, a built-in example is used. The = is optional if FILE ends in .toml.
+    /// Use a simulated cluster, built from FILE, or from your inventory if the runbook fits it; otherwise a built-in example. The = is optional if FILE ends in .toml.
     #[arg(long, value_name = "FILE", num_args = 0..=1, require_equals = true)]
     #[expect(
         clippy::option_option,
