@@ -149,6 +149,8 @@ pub(super) struct Learned {
     pub(super) named_values: super::scope::KnownValues,
     pub(super) item_fields: BTreeMap<Span, Vec<String>>,
     pub(super) rowless: BTreeSet<Span>,
+    pub(super) word_types: BTreeMap<Span, Type>,
+    pub(super) value_types: BTreeMap<Span, Type>,
     pub(super) conversions: BTreeMap<Span, String>,
     pub(super) one_line: BTreeSet<Span>,
     pub(super) doubts_rows: BTreeSet<Span>,
@@ -345,6 +347,9 @@ impl Checker<'_, '_> {
             kind = self.field(kind, &owner, field);
             owner = format!("{owner}.{}", field.node).replace('`', "");
             owner = format!("`{owner}`");
+        }
+        if let Type::Int | Type::Bool | Type::Node | Type::Nodes | Type::List(_) | Type::Command = kind {
+            self.learned.word_types.insert(variable.name.span, kind.clone());
         }
         kind
     }

@@ -1,5 +1,5 @@
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-use std::sync::{Arc, RwLock};
+use std::sync::{Arc, OnceLock, RwLock};
 
 use foldhash::HashMap;
 
@@ -50,6 +50,7 @@ pub struct Program {
     pub(super) services: HashMap<String, Arc<ServiceDefinition>>,
     pub(super) verbs: HashMap<String, Arc<VerbDefinition>>,
     pub(super) constants: HashMap<String, Arc<Constant>>,
+    pub(super) sorted: SortedDefinitions,
     /// Of each module: its group name → the inventory's.
     pub(crate) groups: HashMap<String, BTreeMap<String, String>>,
     pub(super) reads_limit: bool,
@@ -75,6 +76,10 @@ pub struct Program {
     pub(crate) item_fields: BTreeMap<Span, Vec<String>>,
     /// The values in texts that may not be a whole row, which would be written as `name value`.
     pub(crate) rowless: BTreeSet<Span>,
+    /// The variables that a command gets as several words or without quotes, by the place of their names.
+    pub(crate) word_types: BTreeMap<Span, Type>,
+    /// The types of the values of the user's `let`s and `for`s, by their places.
+    pub(crate) value_types: BTreeMap<Span, Type>,
     /// The values from JSON that become a `string` on their way to a host, each as it is written.
     pub(crate) conversions: BTreeMap<Span, String>,
     /// The measured texts that name a file, and so are unknown if they have several lines.
@@ -516,7 +521,7 @@ impl Program {
 
     /// All services, each once, in order of their names.
     pub fn all_services(&self) -> Vec<&Arc<ServiceDefinition>> {
-        all(&self.services, |service| (&service.name, &service.module))
+        all(&self.sorted.services, &self.services, |it| (&it.name, &it.module))
     }
 
     /// The services that the gate protects, in order of their names.
@@ -543,31 +548,46 @@ impl Program {
 
     /// All guards, each once, in order of their names.
     pub fn all_guards(&self) -> Vec<&Arc<GuardDefinition>> {
-        all(&self.guards, |guard| (&guard.name, &guard.module))
+        all(&self.sorted.guards, &self.guards, |it| (&it.name, &it.module))
     }
 
     /// All facts, each once, in order of their names.
     pub fn all_facts(&self) -> Vec<&Arc<FactDefinition>> {
-        all(&self.facts, |fact| (&fact.name, &fact.module))
+        all(&self.sorted.facts, &self.facts, |it| (&it.name, &it.module))
     }
 
     /// All verbs, each once, in order of their names.
     pub fn all_verbs(&self) -> Vec<&Arc<VerbDefinition>> {
-        all(&self.verbs, |verb| (&verb.name, &verb.module))
+        all(&self.sorted.verbs, &self.verbs, |it| (&it.name, &it.module))
     }
 }
 
-/// Every definition once: each stands under its full name, which has a dot.
-fn all<T>(map: &HashMap<String, Arc<T>>, name_of: impl Fn(&T) -> (&String, &String)) -> Vec<&Arc<T>> {
-    let full = map
-        .iter()
-        .filter(|(key, _)| key.contains('.') && !key.contains(' '));
-    let mut found: Vec<&Arc<T>> = full.map(|(_, definition)| definition).collect();
-    found.sort_by(|left, right| name_of(left).cmp(&name_of(right)));
-    found
+/// Each definition once, in order. A run asks for these lists at every step.
+#[derive(Debug, Clone, Default)]
+pub(super) struct SortedDefinitions {
+    facts: OnceLock<Vec<Arc<FactDefinition>>>,
+    guards: OnceLock<Vec<Arc<GuardDefinition>>>,
+    services: OnceLock<Vec<Arc<ServiceDefinition>>>,
+    verbs: OnceLock<Vec<Arc<VerbDefinition>>>,
 }
 
-/// Definitions are kept under `module.name`, and under `name` alone where only one module has it.
+/// Every definition stands under its full name, which has a dot.
+fn all<'a, T>(
+    sorted: &'a OnceLock<Vec<Arc<T>>>,
+    map: &HashMap<String, Arc<T>>,
+    name_of: impl Fn(&T) -> (&String, &String),
+) -> Vec<&'a Arc<T>> {
+    let sorted = sorted.get_or_init(|| {
+        let full = map
+            .iter()
+            .filter(|(key, _)| key.contains('.') && !key.contains(' '));
+        let mut found = Vec::from_iter(full.map(|(_, definition)| Arc::clone(definition)));
+        found.sort_by(|left, right| name_of(left).cmp(&name_of(right)));
+        found
+    });
+    sorted.iter().collect()
+}
+
 fn look_up<'a, T>(map: &'a HashMap<String, Arc<T>>, module: &str, name: &str) -> Option<&'a Arc<T>> {
     // Names are looked up at each step: to put them together so takes a third of what `format!` does.
     map.get(&[module, ".", name].concat())

@@ -90,7 +90,9 @@ fn print_listing(flags: &ExpandFlags, prepared: PreparedPlan, style: Style) -> R
         Ok(listing) => print(&listing)?,
         Err(failure) => {
             say(&project.render_failure(&failure, style));
-            say("nothing is listed, because a simulated run stops here; `quorate plan` shows all steps\n");
+            say(
+                "nothing is listed, because a guard refuses a simulated run; `quorate plan` shows all steps\n",
+            );
             return Ok(Exit::Run(failure.kind.exit_code()));
         }
     }

@@ -1,5 +1,8 @@
 use std::collections::HashSet;
+use std::hash::BuildHasher;
 use std::sync::Arc;
+
+use foldhash::quality::FixedState;
 
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::check::{FactDefinition, ModelDefinition};
@@ -25,6 +28,12 @@ impl Context<'_> {
             }
             .into());
         };
+        if self.measured.is_by_hand
+            && let Some(by_hand) = self.program.fact_by_hand(fact)
+        {
+            let _ = self.measure(frame, by_hand, Vec::new(), at);
+            return Ok(Value::unknown("a person reads it"));
+        }
         let node = match &frame.place {
             ExecutionTarget::Node(node) => node.as_str(),
             ExecutionTarget::Local if fact.reads_clock() => "@",
@@ -71,6 +80,31 @@ impl Context<'_> {
         let value = self.body(&frame, &model.body)?;
         let value = self.wholly_known(value, "what it prints", model.span)?;
         Ok(value.to_string())
+    }
+
+    /// The same, remembered like a fact unless the model changes something. `input` is what the command reads.
+    pub(crate) fn simulated_once(
+        &self,
+        model: &ModelDefinition,
+        (node, input): (&NodeName, &str),
+        found: &[(&str, String)],
+    ) -> Value {
+        let key = format!(
+            "{:x}",
+            FixedState::default().hash_one((model.span, node, input, found))
+        );
+        if let Some(value) = self.measured.fact(&key, "", &[]) {
+            return value;
+        }
+        self.measured.begin_fact();
+        let value = match self.simulated(model, node, found) {
+            Ok(text) => Value::text(text),
+            Err(Stop::Fail(error)) => Value::unknown(error.to_string()),
+            Err(Stop::Need(_)) => Value::unknown("the `simulate` block of this command waits for an answer"),
+        };
+        let lasting = Some(&value).filter(|_| !self.measured.has_changed.get());
+        self.measured.end_fact(key, "", &[], lasting);
+        value
     }
 
     fn measure(

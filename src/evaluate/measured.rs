@@ -94,6 +94,10 @@ pub struct Measured {
     memo: Rc<Memo>,
     /// Whether the evaluation is inside a block `as root`, which also covers the facts that it calls.
     pub(super) as_root: Cell<bool>,
+    /// Whether a model has sent a `run`.
+    pub(super) has_changed: Cell<bool>,
+    /// Whether only the commands matter that a person would type to find the value.
+    pub(super) is_by_hand: bool,
     /// What the run should print, by topic.
     pub(crate) notes: RefCell<BTreeMap<String, String>>,
 }
@@ -165,6 +169,8 @@ impl Measured {
             asked: RefCell::default(),
             memo: Rc::clone(memo),
             as_root: Cell::new(false),
+            has_changed: Cell::new(false),
+            is_by_hand: false,
         }
     }
 
@@ -186,6 +192,14 @@ impl Measured {
         }
     }
 
+    /// The same for a plain listing, which wants the commands and has no replies.
+    pub(crate) fn by_hand(answer: impl Fn(&Ask) -> Reply + 'static) -> Measured {
+        Measured {
+            is_by_hand: true,
+            ..Measured::answered_by(answer, &Rc::default())
+        }
+    }
+
     pub(super) fn note(&self, topic: &str, text: String) {
         self.notes.borrow_mut().entry(topic.to_owned()).or_insert(text);
     }
@@ -199,6 +213,7 @@ impl Measured {
     /// come at once; elsewhere each statement that acts ends what was measured for it.
     pub(super) fn forget(&self) {
         if self.source.is_some() {
+            self.has_changed.set(true);
             self.replies.borrow_mut().clear();
             self.facts.borrow_mut().clear();
         }

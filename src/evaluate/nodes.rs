@@ -39,7 +39,7 @@ impl Context<'_> {
             NodeExpression::Where { nodes, condition } => {
                 let mut kept = NodeSet::default();
                 for node in self.nodes(frame, nodes)?.iter() {
-                    let mut inner = frame.clone();
+                    let mut inner = frame.with("it", Value::Node(node.clone()));
                     inner.subject = Some(node.clone());
                     match self.truth(&inner, condition)? {
                         Truth::Yes => kept.insert(node.clone()),

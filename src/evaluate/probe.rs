@@ -266,7 +266,8 @@ impl Context<'_> {
 
     fn probe_nodes(&self, frame: &Frame, on: &On, nodes: &NodeSet, at: Span) -> Result<Value, Stop> {
         if on.any {
-            return self.probe_any(frame, on, nodes.iter(), at);
+            let most = if self.measured.is_by_hand { 1 } else { usize::MAX };
+            return self.probe_any(frame, on, nodes.iter().take(most), at);
         }
         let mut needed = Vec::new();
         let mut values = Vec::new();

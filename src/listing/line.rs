@@ -1,15 +1,16 @@
 //! One command, as it is typed on the operator's machine.
 
-use crate::inventory::{NodeName, NodeSet, forget_node};
+use std::collections::BTreeMap;
+
+use crate::inventory::{Inventory, NodeName, NodeSet, forget_node};
 use crate::preview::Hosts;
-use crate::value::{name_command, quote};
+use crate::value::{name_command, quote, with_environment};
 
 /// Stands before and after something that the operator's shell expands. No command has this letter.
 const MARK: char = '\0';
 /// Begins a marked expansion whose result may contain quotes.
 const QUOTED: char = '\'';
-/// A module's script that is longer appears by its title.
-const LONGEST_SCRIPT: usize = 240;
+const LOGIN_FUNCTION: &str = "ssh_to";
 /// The function that does for the operator's shell what `quote` does.
 pub(super) const SHELL_WORD: (&str, &str) = (
     "shell_word",
@@ -43,47 +44,65 @@ pub(super) fn quote_program(command: &str) -> String {
         .enumerate()
         .filter(|(_, piece)| !piece.is_empty());
     let pieces = pieces.map(|(at, piece)| match (at % 2, piece.strip_prefix(QUOTED)) {
-        (0, _) => quote(piece).into_owned(),
+        (0, _) => quote_readably(piece),
         (_, Some(words)) => mark_text(words),
         (_, None) => mark(piece),
     });
     pieces.collect()
 }
 
+/// Replaces the name of a host wherever it is a whole word.
+pub(super) fn replace_host(text: &str, host: &NodeName, replacement: &str) -> String {
+    let pieces = text.split("$node");
+    let pieces = pieces.map(|it| forget_node(it, host).replace("$node", replacement));
+    Vec::from_iter(pieces).join("$node")
+}
+
+/// Where a command goes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) enum Target {
+    #[default]
+    Local,
+    Host(NodeName),
+    /// The host that this variable of the shell names.
+    Variable(String),
+    /// Each of these hosts, which this variable names meanwhile.
+    Each(String, NodeSet),
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Line {
     pub command: String,
     as_root: bool,
-    /// What a script that nobody would type calls itself.
-    title: Option<String>,
+    pub target: Target,
+    /// What the inventory sets for the commands of its host.
+    environment: BTreeMap<String, String>,
     /// The pipe before `ssh`, and the redirections after it.
     pub before: String,
     pub after: String,
-    /// The variable that names its host, if the run has measured which one that is.
-    pub host: Option<String>,
+    /// Whether a variable gets its output.
+    pub is_captured: bool,
 }
 
 impl Line {
+    /// A title is for reports, and nobody would type it.
     pub fn new(text: &str, as_root: bool) -> Line {
-        let title = Some(name_command(text)).filter(|it| *it != text);
-        let body = title
-            .and(text.split_once('\n'))
-            .map_or(text, |(_, body)| body.trim());
+        let titled = text.split_once('\n').filter(|_| name_command(text) != text);
         Line {
-            command: body.to_owned(),
+            command: titled.map_or(text, |(_, body)| body.trim()).to_owned(),
             as_root,
-            title: title
-                .filter(|_| body.contains('\n') || body.len() > LONGEST_SCRIPT)
-                .map(str::to_owned),
             ..Line::default()
         }
     }
 
-    pub fn of_title(title: String) -> Line {
-        Line {
-            title: Some(title),
-            ..Line::default()
+    /// The same for a host; `None` is this machine.
+    pub fn on(mut self, node: Option<&NodeName>, inventory: &Inventory) -> Line {
+        if let Some(node) = node {
+            self.target = Target::Host(node.clone());
+            let known = inventory.node(node.as_str());
+            self.environment = known.map(|it| it.environment.clone()).unwrap_or_default();
         }
+        self
     }
 
     pub fn read_from(&mut self, file: &str) {
@@ -93,115 +112,126 @@ impl Line {
         }
     }
 
-    pub fn is_script(&self) -> bool {
-        self.title.is_some()
+    pub fn captured_as(mut self, name: &str) -> Line {
+        self.before.insert_str(0, &format!("{name}=$("));
+        self.after.push(')');
+        self.is_captured = true;
+        self
     }
 
-    /// The same for any node, so that it can be compared with the lines of others.
-    pub fn without(&self, node: &NodeName) -> Line {
-        let forget = |text: &str| match text.contains("$node") {
-            true => text.to_owned(),
-            false => forget_node(text, node).replace("$node", &mark("node")),
+    /// Puts a variable for a host, so that the line can be compared with those of others.
+    pub fn forget_host(&mut self, host: &NodeName, variable: &str) {
+        let forget = |text: &str| {
+            let pieces = text.split(MARK).enumerate().map(|(at, piece)| match at % 2 {
+                0 => replace_host(piece, host, &mark(variable)),
+                _ => mark(piece),
+            });
+            pieces.collect()
         };
-        Line {
-            command: forget(&self.command),
-            title: self.title.as_deref().map(forget),
-            ..self.clone()
+        self.command = forget(&self.command);
+        for local in [&mut self.before, &mut self.after] {
+            // The operator's shell expands nothing between single quotes.
+            if !local.contains('\'') {
+                *local = forget(local);
+            }
+        }
+        if self.target == Target::Host(host.clone()) {
+            self.target = Target::Variable(variable.to_owned());
+        }
+    }
+
+    /// Makes a loop of a line for the host that `variable` names.
+    pub fn repeat_for(&mut self, variable: &str, hosts: NodeSet) {
+        if self.target == Target::Variable(variable.to_owned()) {
+            self.target = Target::Each(variable.to_owned(), hosts);
+        } else if self.command.contains(&mark(variable)) {
+            self.before.insert_str(0, &begin_loop(variable, &hosts));
+            self.after.push_str("; done");
         }
     }
 
     /// The command with `sudo`, if it is a list of words that may stand in a loop.
     pub fn as_words(&self) -> Option<String> {
-        let is_simple = self.before.is_empty()
-            && self.after.is_empty()
-            && self.title.is_none()
-            && is_plain(&self.command);
-        is_simple.then(|| self.with_sudo())
+        let is_simple = self.before.is_empty() && self.after.is_empty() && self.environment.is_empty();
+        (is_simple && is_plain(&self.command)).then(|| self.remote())
     }
 
-    fn with_sudo(&self) -> String {
-        let sets_variable = self.command.split(' ').next().is_some_and(|it| it.contains('='));
-        match (self.as_root, is_plain(&self.command) && !sets_variable) {
-            (false, _) => self.command.clone(),
-            (true, true) => format!("sudo {}", self.command),
-            (true, false) => under_sudo(&self.command),
+    /// What the host's shell gets. `sudo` passes no environment on.
+    fn remote(&self) -> String {
+        let command = with_environment(&self.command, &self.environment);
+        let sets_variable = command.split(' ').next().is_some_and(|it| it.contains('='));
+        match (self.as_root, is_plain(&command) && !sets_variable) {
+            (false, _) => command.into_owned(),
+            (true, true) => format!("sudo {command}"),
+            (true, false) => under_sudo(&command),
         }
     }
 
-    /// The lines that send it to these nodes; for this machine there are none.
-    pub fn write(&self, nodes: &NodeSet, hosts: Hosts<'_>) -> Vec<String> {
-        let name = |text: &str, node: &str| text.replace(&mark("node"), node);
-        if let Some(title) = &self.title {
-            let on = if nodes.is_empty() {
-                String::new()
-            } else {
-                format!(" on {nodes}")
-            };
-            let title = if nodes.len() == 1 {
-                name(title, &nodes.to_string())
-            } else {
-                title.clone()
-            };
-            return vec![format!(
-                "# by hand{on}: {}",
-                expand_marks(&title).replace('"', "")
-            )];
-        }
-        let around = |command: String| {
-            format!(
-                "{}{command}{}",
-                expand_marks(&self.before),
-                expand_marks(&self.after)
-            )
-        };
-        let remote = |node: &NodeName| match hosts.inventory.node(node.as_str()) {
-            Some(known) if !known.environment.is_empty() && self.as_root => {
-                under_sudo(&hosts.with_environment(node, &self.command, None))
-            }
-            _ => hosts.with_environment(node, &self.with_sudo(), None),
-        };
-        let send = |login: &str, command: &str| around(format!("{login} {}", quote_for(login, command)));
-        let Some(first) = nodes.first() else {
+    pub fn write(&self, logins: &Logins<'_>) -> String {
+        let login = match &self.target {
             // In the operator's own shell, a `cd` or `export` would outlast its step.
-            return vec![send("sh -c", &self.with_sudo())];
+            Target::Local => "sh -c".to_owned(),
+            Target::Host(node) => logins.hosts.log_in(node),
+            Target::Variable(name) | Target::Each(name, _) => format!("{} \"${name}\"", logins.program),
         };
-        if let Some(host) = &self.host {
-            let config = hosts
-                .ssh_config
-                .map(|it| format!(" -F {}", quote(it)))
-                .unwrap_or_default();
-            return vec![send(
-                &format!("ssh{config} \"${host}\""),
-                &name(&remote(first), &mark(host)),
-            )];
+        let (before, after) = (expand_marks(&self.before), expand_marks(&self.after));
+        let line = format!("{before}{login} {}{after}", quote_for(&login, &self.remote()));
+        match &self.target {
+            Target::Each(name, hosts) => format!("{}{line}; done", begin_loop(name, hosts)),
+            _ => line,
         }
-        let logins = Vec::from_iter(nodes.iter().map(|node| hosts.log_in(node)));
-        let (options, _) = logins[0].rsplit_once(' ').unwrap_or_default();
-        let addresses = logins.iter().map(|it| {
-            it.strip_prefix(options)?
-                .strip_prefix(' ')
-                .filter(|it| !it.contains(' '))
+    }
+}
+
+fn begin_loop(variable: &str, hosts: &NodeSet) -> String {
+    let names = Vec::from_iter(hosts.iter().map(NodeName::as_str));
+    format!("for {variable} in {}; do ", names.join(" "))
+}
+
+/// How to reach a host whose name is in a variable.
+pub(super) struct Logins<'h> {
+    hosts: Hosts<'h>,
+    /// `ssh` with its options, or the listing's own function if hosts need different ones or have addresses.
+    program: String,
+}
+
+impl<'h> Logins<'h> {
+    pub fn new(hosts: Hosts<'h>) -> Logins<'h> {
+        let mut programs = hosts.inventory.nodes().map(|node| {
+            let login = hosts.log_in(&node.name);
+            login.strip_suffix(&format!(" {}", node.name)).map(str::to_owned)
         });
-        let addresses = addresses.collect::<Option<Vec<_>>>().filter(|addresses| {
-            let are_names = addresses.iter().copied().eq(nodes.iter().map(NodeName::as_str));
-            nodes.len() > 1
-                && options.starts_with("ssh")
-                && nodes.iter().all(|it| remote(it) == remote(first))
-                && (are_names || !self.command.contains(&mark("node")))
-        });
-        match addresses {
-            Some(all) => vec![format!(
-                "for node in {}; do {}; done",
-                all.join(" "),
-                send(&format!("{options} $node"), &remote(first))
-            )],
-            None => Vec::from_iter(
-                nodes
-                    .iter()
-                    .zip(&logins)
-                    .map(|(node, login)| send(login, &name(&remote(node), node.as_str()))),
-            ),
+        let first = programs.next().flatten();
+        let common = first.filter(|first| programs.all(|it| it.as_ref() == Some(first)));
+        let program = common.unwrap_or_else(|| LOGIN_FUNCTION.to_owned());
+        Logins { hosts, program }
+    }
+
+    /// The definition of that function, if one of these lines calls it.
+    pub fn define_function(&self, lines: &[String]) -> Option<String> {
+        let call = format!("{LOGIN_FUNCTION} \"$");
+        if self.program != LOGIN_FUNCTION || !lines.iter().any(|it| it.contains(&call)) {
+            return None;
         }
+        let cases = self.hosts.inventory.nodes().map(|node| {
+            let words = if node.login.is_local { "$*" } else { "$@" };
+            format!(
+                "{}) shift; {} \"{words}\" ;; ",
+                node.name,
+                self.hosts.log_in(&node.name)
+            )
+        });
+        Some(format!(
+            "{LOGIN_FUNCTION}() {{ case $1 in {}*) echo \"no such host: $1\" >&2; false ;; esac; }}",
+            String::from_iter(cases)
+        ))
+    }
+}
+
+fn quote_readably(text: &str) -> String {
+    match text.contains('\'') && !text.contains(['"', '$', '`', '\\', '!']) {
+        true => format!("\"{text}\""),
+        false => quote(text).into_owned(),
     }
 }
 
@@ -244,8 +274,7 @@ fn quote_for(login: &str, command: &str) -> String {
         .filter(|(_, piece)| !piece.is_empty());
     let pieces = pieces.map(|(at, piece)| match at % 2 {
         1 => expand(piece),
-        _ if piece.contains('\'') && !piece.contains(['"', '$', '`', '\\', '!']) => format!("\"{piece}\""),
-        _ => quote(piece).into_owned(),
+        _ => quote_readably(piece),
     });
     pieces.collect()
 }

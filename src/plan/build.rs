@@ -73,7 +73,17 @@ pub fn lay_out_plan(
     inventory: Arc<Inventory>,
     arguments: Vec<(String, Value)>,
 ) -> Result<Plan, PlanError> {
+    lay_out(program, inventory, arguments, false)
+}
+
+fn lay_out(
+    program: Arc<Program>,
+    inventory: Arc<Inventory>,
+    arguments: Vec<(String, Value)>,
+    is_by_hand: bool,
+) -> Result<Plan, PlanError> {
     let mut builder = Builder::new(&program, &inventory, &arguments);
+    builder.is_by_hand = is_by_hand;
     let module = program.module.clone();
     let steps = builder.steps(&module, &program.body)?;
     // Hooks are numbered after the script's own steps: they are asked many times, or never.
@@ -224,9 +234,28 @@ pub(super) struct Builder<'a> {
     done_when: Option<Spanned<Test>>,
     calls: Vec<String>,
     irreversible_later: bool,
+    /// Whether verbs get the steps that a person would type, where their modules have such.
+    is_by_hand: bool,
 }
 
 impl Plan {
+    /// The same plan for a person to type. It is never run.
+    pub(crate) fn by_hand(&self) -> Plan {
+        match lay_out(
+            self.program.clone(),
+            self.inventory.clone(),
+            self.arguments.clone(),
+            true,
+        ) {
+            Ok(plan) => Plan {
+                is_folder: self.is_folder,
+                ..plan
+            },
+            // A `by-hand-` verb calls the verb that it stands for.
+            Err(_) => self.clone(),
+        }
+    }
+
     /// The steps that keep a host silenced during a long step.
     pub(crate) fn renewals(&self) -> Vec<Step> {
         self.calls_of(|name| name == ON_KEEP_ALERTS)
@@ -264,6 +293,7 @@ impl<'a> Builder<'a> {
             done_when: None,
             calls: Vec::new(),
             irreversible_later: false,
+            is_by_hand: false,
         }
     }
 
@@ -466,7 +496,12 @@ impl<'a> Builder<'a> {
         };
         self.calls.push(key);
         let outer = std::mem::replace(&mut self.done_when, verb.done_when.clone());
-        let body = self.block(&verb.module, &verb.body, !verb.undoes_with_caller);
+        let by_hand = self
+            .is_by_hand
+            .then(|| self.program.verb_by_hand(&verb))
+            .flatten();
+        let statements = &by_hand.unwrap_or(&verb).body;
+        let body = self.block(&verb.module, statements, !verb.undoes_with_caller);
         self.done_when = outer;
         self.calls.pop();
         Ok(Some(StepKind::Verb {

@@ -16,7 +16,10 @@ use crate::check::{Membership, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Memo, Stop};
 use crate::inventory::{NodeName, NodeSet};
-use crate::syntax::{Arguments, Expression, OnOption, ServiceAction, SimpleWord};
+use crate::syntax::{
+    Arguments, Expression, FilterCall, NodeExpression, OnOption, ServiceAction, SimpleWord, Tree, Variable,
+    find_all,
+};
 use crate::value::{CommandLine, Truth, Type, Value};
 
 /// When a block happens.
@@ -57,6 +60,26 @@ impl Scope {
             name,
             value.unwrap_or_else(|| Value::unknown("it is measured later")),
         ))
+    }
+
+    /// The scope of an `on` block's body; `None` is a node that only the run knows.
+    fn on(&self, on: &OnStep, node: Option<&NodeName>) -> Scope {
+        let mut inner = match &on.each {
+            Some(name) => self.with(name, node.cloned().map(Value::Node)),
+            None => self.clone(),
+        };
+        inner.frame.place = node.cloned().map(ExecutionTarget::Node).unwrap_or_default();
+        inner.as_root |= on.options.iter().any(|it| it.node == OnOption::AsRoot);
+        inner
+    }
+
+    /// Whether `known` may drop a value here that a run will have, so that the result only looks certain.
+    fn loses_measured(&self, written: &dyn Tree) -> bool {
+        let is_measured = |it: &&Variable| self.frame.scope.get(&it.name.node).is_some_and(Value::is_unknown);
+        find_all::<FilterCall>(written)
+            .iter()
+            .any(|it| it.name.node == "known")
+            && find_all::<Variable>(written).iter().any(is_measured)
     }
 
     fn in_frame(&self, frame: Frame) -> Scope {
@@ -199,7 +222,21 @@ impl<'p> Resolver<'p> {
     /// A value, unless only the run can know it.
     pub fn value(&self, scope: &Scope, written: &Spanned<Expression>) -> Option<Value> {
         let value = self.evaluate(scope, |it, frame| it.evaluate(frame, written));
-        value.ok().filter(|value| value.unsure().is_none())
+        value
+            .ok()
+            .filter(|value| value.unsure().is_none() && !scope.loses_measured(written))
+    }
+
+    /// The same for a set of nodes.
+    pub fn nodes(&self, scope: &Scope, written: &Spanned<NodeExpression>) -> Option<NodeSet> {
+        let nodes = self.evaluate(scope, |it, frame| it.nodes(frame, written));
+        nodes.ok().filter(|_| !scope.loses_measured(written))
+    }
+
+    /// The body of an `on` whose nodes a run measures, in case it finds this one.
+    pub fn on_node(&self, scope: &Scope, on: &'p OnStep, node: &NodeName) -> Part<'p> {
+        self.groups.replace(scope.groups.clone());
+        self.body(Role::Measured, scope.on(on, Some(node)), &on.body)
     }
 
     /// Steps that run their own cleanups at their end.
@@ -323,10 +360,11 @@ impl<'p> Resolver<'p> {
                 parts
             }
             StepKind::If(condition, yes, no) => {
-                match self.evaluate(scope, |it, frame| it.truth(frame, condition)) {
-                    Ok(Truth::Yes) => vec![self.inline(inner, yes, flow)],
-                    Ok(Truth::No) => vec![self.inline(inner, no, flow)],
-                    Ok(Truth::Unknown(_)) | Err(_) => {
+                let truth = self.evaluate(scope, |it, frame| it.truth(frame, condition));
+                match truth.ok().filter(|_| !scope.loses_measured(condition)) {
+                    Some(Truth::Yes) => vec![self.inline(inner, yes, flow)],
+                    Some(Truth::No) => vec![self.inline(inner, no, flow)],
+                    Some(Truth::Unknown(_)) | None => {
                         inner.when = inner.when.max(When::Perhaps);
                         let first = self.enclose(step, Role::Branch(true), inner.clone(), yes, flow);
                         vec![first, self.enclose(step, Role::Branch(false), inner, no, flow)]
@@ -334,9 +372,8 @@ impl<'p> Resolver<'p> {
                 }
             }
             StepKind::For(name, list, steps) => {
-                let Ok(items) =
-                    self.evaluate(scope, |it, frame| it.items(it.evaluate(frame, list)?, list.span))
-                else {
+                let items = self.evaluate(scope, |it, frame| it.items(it.evaluate(frame, list)?, list.span));
+                let Some(items) = items.ok().filter(|_| !scope.loses_measured(list)) else {
                     return vec![self.body(Role::Measured, scope.with(&name.node, None), steps)];
                 };
                 let turns = items.into_iter().map_while(|item| {
@@ -358,24 +395,15 @@ impl<'p> Resolver<'p> {
     }
 
     fn on(&self, scope: &Scope, step: &Step, on: &'p OnStep) -> Vec<Part<'p>> {
-        let scope_on = |node: Option<&NodeName>| {
-            let mut inner = match &on.each {
-                Some(name) => scope.with(name, node.cloned().map(Value::Node)),
-                None => scope.clone(),
-            };
-            inner.frame.place = node.cloned().map(ExecutionTarget::Node).unwrap_or_default();
-            inner.as_root |= on.options.iter().any(|it| it.node == OnOption::AsRoot);
-            inner
-        };
-        let Ok(all) = self.evaluate(scope, |it, frame| it.nodes(frame, &on.nodes)) else {
-            return vec![self.body(Role::Measured, scope_on(None), &on.body)];
+        let Some(all) = self.nodes(scope, &on.nodes) else {
+            return vec![self.body(Role::Measured, scope.on(on, None), &on.body)];
         };
         let Some(nodes) = self.limit.select(step.id, &all) else {
             return vec![Part::Refused(all)];
         };
         let mut parts = vec![Part::Nodes(nodes.clone())];
         for node in self.limit.by_preference(&nodes) {
-            let mut inner = scope_on(Some(node));
+            let mut inner = scope.on(on, Some(node));
             if on.any && nodes.len() > 1 {
                 inner.when = inner.when.max(When::Perhaps);
             }

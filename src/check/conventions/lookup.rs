@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE, RESTORES_WITH_NODE,
-    WATCH, WORKS,
+    BY_HAND, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE,
+    RESTORES_WITH_NODE, WATCH, WORKS,
 };
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
@@ -32,6 +32,18 @@ impl Program {
     pub(crate) fn leaving_verb(&self, module: &str, name: &str) -> Option<&Arc<VerbDefinition>> {
         self.verb(module, name)
             .filter(|it| it.module == module && !self.suggested.contains(module))
+    }
+
+    /// The verb that a plain listing shows in place of this one.
+    pub(crate) fn verb_by_hand(&self, verb: &VerbDefinition) -> Option<&Arc<VerbDefinition>> {
+        self.verb(&verb.module, &[BY_HAND, &verb.name].concat())
+            .filter(|it| it.module == verb.module && self.origin(it.span) != Origin::Runbook)
+    }
+
+    /// The same for a fact.
+    pub(crate) fn fact_by_hand(&self, fact: &FactDefinition) -> Option<&Arc<FactDefinition>> {
+        self.fact(&fact.module, &[BY_HAND, &fact.name].concat())
+            .filter(|it| it.module == fact.module && self.origin(it.span) != Origin::Runbook)
     }
 
     /// The verb of a service whose name begins with `prefix`.

@@ -66,6 +66,8 @@ pub(crate) const WATCH: &str = "watch";
 pub(crate) const MAY_STAY_OUT: &str = "may-stay-out";
 /// The setting that `take-out` sets to its time.
 pub(crate) const SILENCE_LENGTH: &str = "silence-length";
+/// With the name of a verb or fact of the same module: what a person types in its place.
+pub(crate) const BY_HAND: &str = "by-hand-";
 /// The parameter of a guard for the hosts that go down.
 pub(crate) const LOSING: &str = "losing";
 /// The column of a table of members that is `no` for one without a vote.
@@ -125,6 +127,6 @@ pub(crate) fn is_for_quorate(name: &str) -> bool {
         ON_PUT_BACK,
         TIME_PASSES,
     ];
-    let prefixes = [ON_LEAVE, ON_HAND_OVER, ON_KEEP, "simulated-", "detect-"];
+    let prefixes = [ON_LEAVE, ON_HAND_OVER, ON_KEEP, BY_HAND, "simulated-", "detect-"];
     names.contains(&name) || prefixes.iter().any(|it| name.starts_with(it))
 }

@@ -507,6 +507,8 @@ pub(super) fn is_computable(expression: &Expression, looks_at_rows: bool) -> boo
         Expression::Pipeline { source, filters } => {
             inner(source)
                 && filters.iter().all(|filter| match &filter.node.form {
+                    // It would drop what is only unknown before the run.
+                    FilterForm::Plain(_) if filter.node.name.node == "known" => false,
                     FilterForm::Plain(arguments) => {
                         let named = arguments.named.iter().map(|(_, value)| value);
                         let is_word = |word: &Spanned<Expression>| {

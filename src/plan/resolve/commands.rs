@@ -94,12 +94,7 @@ impl<'p> Resolver<'p> {
         commands.collect()
     }
 
-    pub(super) fn services(
-        &self,
-        scope: &Scope,
-        action: ServiceAction,
-        arguments: &Arguments,
-    ) -> Vec<Part<'p>> {
+    pub fn services(&self, scope: &Scope, action: ServiceAction, arguments: &Arguments) -> Vec<Part<'p>> {
         if action == ServiceAction::Status {
             return Vec::new();
         }
