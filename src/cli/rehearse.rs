@@ -2,7 +2,8 @@ use std::io::{IsTerminal, stderr};
 use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use super::arguments::{Color, Format, RehearseFlags, RunbookFlags};
 use super::exit::{Exit, Stop};
@@ -16,8 +17,8 @@ use crate::rehearsal::{
     Coverage, Effort, Finding, Rehearsal, Schedule, describe_coverage, tell_finding, write_coverage_json,
     write_finding_json,
 };
-use crate::transport::Terminal;
-use crate::value::{Type, quote};
+use crate::transport::{Clock, SystemClock, Terminal};
+use crate::value::{Type, quote, write_duration};
 
 /// The exit code when a promise is broken.
 const BROKEN: u8 = 4;
@@ -27,8 +28,9 @@ const NOT_JUDGED: u8 = 6;
 const INTERRUPTED: u8 = 130;
 /// Most findings that are drawn at once.
 const MOST_DRAWN: usize = 10;
-/// After how many runs progress is told.
-const TELL_EVERY: usize = 50;
+/// How often progress is shown on a terminal, and how often it is written to a log.
+const REDRAW_EVERY: Duration = Duration::from_millis(250);
+const LOG_EVERY: Duration = Duration::from_secs(15);
 
 /// How much was rehearsed.
 enum Extent<'f> {
@@ -126,7 +128,8 @@ fn rehearse(
         workers: std::thread::available_parallelism().map_or(1, std::num::NonZero::get),
     };
     let is_shown = stderr().is_terminal();
-    let told = AtomicUsize::new(0);
+    let (clock, told) = (SystemClock::new(), Mutex::new(Duration::ZERO));
+    let began = clock.now();
     let interrupt = catch_interrupt()?;
     let runs = Mutex::new((0, 0));
     let progress = |done: usize, known: usize| {
@@ -135,9 +138,15 @@ fn rehearse(
             *runs = (*runs).max((done, known));
             return ControlFlow::Break(());
         }
-        if is_shown && done >= told.load(Ordering::Relaxed) + TELL_EVERY {
-            told.store(done, Ordering::Relaxed);
-            say(&format!("\r{done} of {known} runs "));
+        let (mut told, taken) = (told.lock().expect("no worker fails"), clock.now() - began);
+        if taken >= *told + if is_shown { REDRAW_EVERY } else { LOG_EVERY } {
+            *told = taken;
+            let line = describe_progress((done, known), taken);
+            say(&if is_shown {
+                format!("\r{line}\u{1b}[K")
+            } else {
+                line + "\n"
+            });
         }
         ControlFlow::Continue(())
     };
@@ -150,6 +159,17 @@ fn rehearse(
         _ => Extent::All,
     };
     Ok((found, extent))
+}
+
+fn describe_progress((done, known): (usize, usize), taken: Duration) -> String {
+    let left = taken.mul_f64((known - done) as f64 / done as f64);
+    match left.as_secs() {
+        0 => format!("{done} of {known} runs"),
+        seconds => format!(
+            "{done} of {known} runs; about {} left",
+            write_duration(Duration::from_secs(seconds))
+        ),
+    }
 }
 
 fn tell(

@@ -149,6 +149,13 @@ pub(super) struct BaselineResult {
 }
 
 impl BaselineResult {
+    pub fn of(baseline: &Attempt) -> BaselineResult {
+        BaselineResult {
+            exit_code: baseline.exit_code.unwrap_or_default(),
+            done: baseline.done.clone(),
+        }
+    }
+
     /// An act that was done more often than in the baseline run before its point `joined_at`.
     fn find_repeated<'d>(&self, done: &'d [Done], joined_at: usize) -> Option<&'d Act> {
         let mut allowed: HashMap<&Act, isize> = HashMap::default();

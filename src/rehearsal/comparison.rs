@@ -23,10 +23,7 @@ pub fn compare_with_baseline(scene: Scene<'_>, one_in: usize) -> Result<usize, S
         return Err("the run does not finish even without faults".to_owned());
     };
     let whole = attempt(scene, &whole_way, &Schedule::default(), None, Known::default());
-    let baseline_result = BaselineResult {
-        exit_code: whole.exit_code.unwrap_or_default(),
-        done: whole.done.clone(),
-    };
+    let baseline_result = BaselineResult::of(&whole);
     let good = RwLock::default();
     let sharing = Known {
         good: Some(&good),

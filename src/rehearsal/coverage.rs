@@ -6,6 +6,7 @@ use foldhash::HashSet;
 use super::attempt::Attempt;
 use super::fault_plan::FaultKind;
 use crate::diagnostic::{SourceMap, Span};
+use crate::inventory::NodeSet;
 use crate::journal::{EventKind, RunFailure, StepPlace, StepResult};
 use crate::plan::{Plan, Step, StepId, StepKind, identify_step, steps_within};
 use crate::simulator::PassedOver;
@@ -39,6 +40,8 @@ pub struct Coverage {
     pub is_unpromised: bool,
     /// Whether one of the unreached steps changes something.
     pub(crate) misses_changes: bool,
+    /// The hosts that got faults, if others of their kinds got none.
+    pub(crate) faulted_hosts: Option<NodeSet>,
     reached: BTreeSet<Span>,
     /// The `on`s in which a node was skipped.
     skipped_in: BTreeSet<StepId>,
@@ -111,13 +114,34 @@ impl Coverage {
         let file_of = |span: Span| sources.place(span).map(|place| place.file);
         let own = plan.steps.first().and_then(|step| file_of(step.span));
         steps.retain(|step| file_of(step.span) == own);
-        self.plan_steps = steps.len();
         let parts: HashSet<&str> = self.paths.iter().flat_map(StepPath::parts).collect();
-        let missing = steps.into_iter().filter(|step| !self.is_reached(step, &parts));
-        let missing: Vec<&Step> = missing.collect();
-        self.misses_changes = missing.iter().any(|step| step.acts());
-        let missing: BTreeSet<Span> = missing.iter().map(|step| step.span).collect();
-        self.unreached = missing.into_iter().collect();
+        let mut reached = BTreeSet::new();
+        self.collect_reached(&plan.steps, &parts, &mut reached);
+        // The steps that a take-out adds have the place of their statement, and may be meant for other hosts.
+        self.plan_steps = BTreeSet::from_iter(steps.iter().map(|it| it.span)).len();
+        steps.retain(|step| !reached.contains(&step.span));
+        self.misses_changes = steps.iter().any(|step| step.acts());
+        self.unreached = Vec::from_iter(BTreeSet::from_iter(steps.iter().map(|it| it.span)));
+    }
+
+    /// Of a condition or a value, a run tells nothing. It has come there if it has come to the step before.
+    fn collect_reached(&self, block: &[Step], parts: &HashSet<&str>, reached: &mut BTreeSet<Span>) {
+        let told = Vec::from_iter(block.iter().map(|step| self.is_reached(step, parts)));
+        let mut has_come = false;
+        for (at, step) in block.iter().enumerate() {
+            let is_silent = matches!(
+                step.kind,
+                StepKind::If(..) | StepKind::For(..) | StepKind::Value(_)
+            );
+            has_come = told[at] || (is_silent && (has_come || told[at..].contains(&true)));
+            if has_come {
+                reached.insert(step.span);
+                step.kind
+                    .bodies()
+                    .into_iter()
+                    .for_each(|it| self.collect_reached(it, parts, reached));
+            }
+        }
     }
 
     /// A block is reached where anything in it is, and a verb where a path leads through it.

@@ -117,6 +117,8 @@ pub(super) struct FaultInjector<'s> {
     was_outage: Cell<bool>,
     /// By how much sleeps are lengthened while nothing is due in the simulated cluster.
     sleep_factor: Cell<u32>,
+    /// The statements that have looked at the cluster since the last change. A new one begins with short sleeps.
+    looking: RefCell<BTreeSet<StepPath>>,
     /// When the last command or question was answered.
     answered_at: Cell<Option<Duration>>,
     /// The journal, and where it is noted how the run stood in between.
@@ -155,6 +157,7 @@ impl<'s> FaultInjector<'s> {
             is_resumed: Cell::new(false),
             was_outage: Cell::new(false),
             sleep_factor: Cell::new(1),
+            looking: RefCell::default(),
             answered_at: Cell::new(None),
             noted: None,
         }
@@ -454,6 +457,9 @@ impl<'s> FaultInjector<'s> {
             .borrow_mut()
             .push((going.clone(), is_act.then_some(sent)));
         if is_act {
+            self.looking.take();
+        }
+        if self.looking.borrow_mut().insert(request.path.clone()) {
             self.sleep_factor.set(1);
         }
         let replied = going.clone().await;

@@ -18,10 +18,12 @@ mod explore;
 mod fault_injector;
 mod fault_plan;
 mod finding;
+mod focus;
 mod invariant;
 mod place;
 mod promise;
 mod promised;
+mod search;
 mod seen;
 mod shrink;
 mod story;
@@ -32,10 +34,11 @@ pub use attempt::Scene;
 pub use comparison::compare_with_baseline;
 pub use coverage::Coverage;
 pub use error::RehearsalError;
-pub use explore::{Effort, Progressing, Rehearsal, Replay, rehearse_plan, replay_schedule};
+pub use explore::{Rehearsal, Replay, rehearse_plan, replay_schedule};
 pub use fault_plan::{FaultKind, Planned, Schedule, ScheduleError};
 pub use finding::{Finding, StoryLine};
 pub use promise::Promise;
+pub use search::{Effort, Progressing};
 pub use story::{
     describe_coverage, describe_passed_over, tell_finding, write_coverage_json, write_finding_json,
 };

@@ -294,6 +294,11 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
     if !faults.is_empty() {
         lines.push(format!("faults injected: {}", faults.join(", ")));
     }
+    if let Some(hosts) = &coverage.faulted_hosts {
+        lines.push(format!(
+            "faults were tried on {hosts}; any other host has the roles and steps of one of these"
+        ));
+    }
     let reached = coverage.plan_steps - coverage.unreached.len();
     lines.push(format!(
         "{reached} of {} steps of the runbook were reached",

@@ -365,7 +365,7 @@ impl Executor<'_> {
         }
         let is_assumed = replied.as_mut().is_ok_and(Outcome::take_assumed) && self.is_simulation();
         if is_assumed {
-            context.note_assumed();
+            context.note_assumed(context.node());
         }
         if let Ok(outcome) = &mut replied
             && (act.command.observed.is_some() || act.command.observes_host)

@@ -50,9 +50,9 @@ impl Executor<'_> {
             None => self.watching(&context.keeping_replies(), value),
         };
         let found = self.measure_named(&inner, value, source).await;
-        let found = self.value_or_assume(&inner, value, (found, Value::text("")))?;
+        let found = self.value_or_assume(&inner, value, found)?;
         if inner.is_assumed() {
-            *context = context.with_assumed(name);
+            *context = context.with_assumed(name, &inner);
         }
         let shown = found.to_string();
         if let Some(first) = first {
@@ -76,33 +76,27 @@ impl Executor<'_> {
         (body, otherwise): (&[Step], &[Step]),
     ) -> Result<Truth, Interrupt> {
         let inner = self.watching(context, condition);
-        let truth = self.measured(&inner, |evaluator, frame| evaluator.truth(frame, condition));
+        let truth = self.measured_with_cache(&inner, (condition.span, context.step), |evaluator, frame| {
+            evaluator.truth(frame, condition)
+        });
         let truth = truth.await;
         if !inner.is_assumed() {
             return truth;
         }
         let measured = truth.ok().and_then(|truth| truth.known());
-        let taken = !fails(body) && (fails(otherwise) || measured.unwrap_or(true));
+        let mut taken = !fails(body) && (fails(otherwise) || measured.unwrap_or(true));
+        let (branch, other) = if taken {
+            (body, otherwise)
+        } else {
+            (otherwise, body)
+        };
+        if branch.iter().any(is_skip) && !other.iter().any(is_skip) && !fails(other) {
+            taken ^= self.goes_on_despite_skip(&inner, condition);
+        }
         if measured != Some(taken) {
             self.note_not_judged(describe(&condition.node));
         }
         Ok(Truth::from(taken))
-    }
-
-    /// Replaces a value that could not be read from assumed output.
-    fn value_or_assume<T>(
-        &self,
-        watching: &ExecutionContext,
-        written: &Written,
-        (found, instead): (Result<T, Interrupt>, T),
-    ) -> Result<T, Interrupt> {
-        match found {
-            Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Failed && watching.is_assumed() => {
-                self.note_not_judged(describe(&written.node));
-                Ok(instead)
-            }
-            found => found,
-        }
     }
 
     async fn measure_named(
@@ -154,13 +148,12 @@ impl Executor<'_> {
                 RepeatedBlock(self).compare_branch(context, taken, other).await?;
                 // A resume checks `if … < fail … >` again, as it does a `require`.
                 let is_own = !self.plan.program.origin(context.span).is_standard();
-                let skips = |it: &Step| matches!(it.kind, StepKind::Simple(SimpleWord::Skip, _));
                 if is_own && fails(other) && !fails(taken) {
                     self.opening_guards()
                         .remember_guard(context, &as_guard(condition, &truth));
                 } else if is_own
                     && self.options.asks_on_failure
-                    && (taken.iter().any(Step::acts) || other.iter().any(skips))
+                    && (taken.iter().any(Step::acts) || other.iter().any(is_skip))
                 {
                     self.resume
                         .recent_guards
@@ -232,7 +225,8 @@ impl Executor<'_> {
         let found = if self.has_held_back() && !is_constant(list) {
             Value::unknown("only a real run can determine it")
         } else {
-            self.value(&self.choosing(context), list).await?
+            let found = self.value(&self.choosing(context), list).await;
+            self.value_or_assume(context, list, found)?
         };
         match found {
             // The body is shown once.
@@ -252,9 +246,8 @@ impl Executor<'_> {
         body: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        let inner = self.watching(context, list);
-        let turns = self.measure_turns(&inner, list).await;
-        let turns = self.value_or_assume(&inner, list, (turns, Vec::new()))?;
+        let watching = self.watching(context, list);
+        let turns = self.measure_turns(&watching, list).await?;
         let (mut last, mut parts) = (Value::text(""), PathParts::default());
         let describe_turn = |item: &Value| format!("{name} = {item}");
         let names = turns.iter().map(|it| self.turn_name(context, describe_turn(it)));
@@ -269,10 +262,13 @@ impl Executor<'_> {
                 place: context.place(),
                 what: describe_turn(&item),
             });
-            let inner = ExecutionContext {
+            let mut inner = ExecutionContext {
                 path,
                 ..context.clone()
             };
+            if watching.is_assumed() {
+                inner = inner.with_assumed(name, &watching);
+            }
             last = self
                 .scoped_in((context, cleanups), inner.with(name, item), body)
                 .await?;
@@ -359,6 +355,10 @@ impl Executor<'_> {
             }
         }
     }
+}
+
+fn is_skip(step: &Step) -> bool {
+    matches!(step.kind, StepKind::Simple(SimpleWord::Skip, _))
 }
 
 /// `try` and `retry` catch what failed; not what is unknown, declined, parked or interrupted.

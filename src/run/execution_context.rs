@@ -259,6 +259,8 @@ impl Interrupt {
 #[derive(Debug, Default)]
 pub(super) struct Replies {
     pub has_assumed: Cell<bool>,
+    /// The first host whose reply was assumed.
+    pub assumed_on: RefCell<Option<NodeName>>,
     /// A host that does not answer would fail the real check, too.
     pub has_silent: Cell<bool>,
 }
@@ -270,18 +272,34 @@ impl ExecutionContext {
         replies.is_some_and(|it| it.has_assumed.get() && !it.has_silent.get())
     }
 
-    pub(super) fn note_assumed(&self) {
-        self.replies.iter().for_each(|it| it.has_assumed.set(true));
+    pub(super) fn note_assumed(&self, host: Option<&NodeName>) {
+        if let Some(replies) = &self.replies {
+            replies.has_assumed.set(true);
+            replies
+                .assumed_on
+                .replace_with(|first| first.take().or(host.cloned()));
+        }
+    }
+
+    /// The mark of the first variable that holds an assumed value: the host that it comes from, if any.
+    pub(super) fn find_assumed(&self, written: &dyn Tree) -> Option<&Value> {
+        let variables = find_all::<Variable>(written);
+        variables
+            .iter()
+            .find_map(|it| self.frame.scope.get(&mark_of(&it.name.node)))
     }
 
     pub(super) fn uses_assumed(&self, written: &dyn Tree) -> bool {
-        let is_marked = |it: &&Variable| self.frame.scope.get(&mark_of(&it.name.node)).is_some();
-        find_all::<Variable>(written).iter().any(is_marked)
+        self.find_assumed(written).is_some()
     }
 
-    /// The same place, where a variable is known to hold an assumed value.
-    pub(super) fn with_assumed(&self, name: &str) -> ExecutionContext {
-        self.with(&mark_of(name), Value::Bool(true))
+    /// The same place, where a variable holds what was assumed in `watching`.
+    pub(super) fn with_assumed(&self, name: &str, watching: &ExecutionContext) -> ExecutionContext {
+        let host = watching
+            .replies
+            .as_ref()
+            .and_then(|it| it.assumed_on.borrow().clone());
+        self.with(&mark_of(name), host.map_or(Value::Bool(true), Value::Node))
     }
 }
 

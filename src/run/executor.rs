@@ -18,7 +18,6 @@ use super::rollout::pace::Pace;
 use super::session_state::SessionState;
 use super::state::{RecoveryState, State};
 use super::step_cache::CacheCursor;
-use super::step_observer::StepObserver;
 use super::{RunEnvironment, RunOptions};
 use crate::check::Origin;
 use crate::diagnostic::Span;
@@ -26,7 +25,6 @@ use crate::evaluate::{ExecutionTarget, Frame, Memo};
 use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::messages;
-use crate::plan::resolve::Scope;
 use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step};
 use crate::syntax::{SimpleWord, Written};
 use crate::transport::{Decision, Io, StepPath};
@@ -71,7 +69,8 @@ pub(super) struct Executor<'w> {
     pub cursor: Option<CacheCursor<'w>>,
     /// Whether this is a whole runbook and not a line of a session: what it has stopped must run at its end.
     pub is_runbook: bool,
-    pub observer: Option<&'w dyn StepObserver>,
+    /// In a simulation: the last step in which an expression had no value.
+    pub unevaluated: Cell<Option<StepPath>>,
 }
 
 impl<'w> Executor<'w> {
@@ -108,7 +107,7 @@ impl<'w> Executor<'w> {
             out: OutState::default(),
             cursor: None,
             is_runbook: false,
-            observer: None,
+            unevaluated: Cell::new(None),
         }
     }
 }
@@ -276,20 +275,9 @@ impl Executor<'_> {
             if context.is_alone() && self.reading.is_empty() {
                 self.io.transport.begin_step(path);
             }
-            if let Some(observer) = self.observer {
-                observer.begin(step.id, path, scope_of(context, &self.state.borrow()));
-            }
             last = loop {
                 match self.execute_or_insert(context, step, cleanups).await {
-                    Err(Interrupt::RunFailure(_))
-                        if self.observer.is_some_and(|it| it.excuses(step.id, path)) =>
-                    {
-                        let value = Value::unknown("the simulation cannot measure it");
-                        if let StepKind::Let { name, .. } = &step.kind {
-                            *context = context.with(name, value.clone());
-                        }
-                        break value;
-                    }
+                    Err(Interrupt::RunFailure(_)) if self.is_excused(context, step) => break Value::text(""),
                     Err(interrupt) => {
                         self.end_reading(context);
                         if let Interrupt::RunFailure(failure) = &interrupt {
@@ -394,7 +382,15 @@ impl Executor<'_> {
                 name,
                 body,
             } => self.verb(context, verb, arguments, (name, body), cleanups).await,
-            StepKind::Value(value) => self.value(context, value).await,
+            StepKind::Value(value) => {
+                let inner = self.watching(context, value);
+                let found = self.value(&inner, value).await;
+                if inner.is_assumed() {
+                    context.note_assumed(context.node());
+                    return found.or_else(|_| Ok(Value::text("")));
+                }
+                found
+            }
         }
     }
 
@@ -441,15 +437,5 @@ impl Executor<'_> {
     ) -> Result<String, Interrupt> {
         self.measured(context, |evaluator, frame| evaluator.message(frame, written))
             .await
-    }
-}
-
-fn scope_of(context: &ExecutionContext, state: &State) -> Scope {
-    Scope {
-        frame: context.frame.clone(),
-        as_root: context.as_root,
-        in_outage: context.outage.is_some(),
-        groups: state.groups.clone(),
-        ..Scope::default()
     }
 }

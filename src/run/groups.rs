@@ -32,7 +32,10 @@ impl Executor<'_> {
         let Some(acting) = self.plan.acting() else {
             return Ok(());
         };
-        for service in self.plan.compared_services() {
+        let compared = self.cached("compared services", || {
+            Vec::from_iter(self.plan.compared_services().into_iter().cloned())
+        });
+        for service in &compared {
             if service.members.is_none() || service.budget.is_none() {
                 continue;
             }

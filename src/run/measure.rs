@@ -55,7 +55,7 @@ impl Executor<'_> {
                         .try_for_each(|it| self.keep_dry(context, &it.command))?;
                     replies = self.ask_all(context, asks).await;
                 }
-                Err(Stop::Fail(error)) => return Err(Interrupt::RunFailure(Box::new(tell(*error, context)))),
+                Err(Stop::Fail(error)) => return Err(self.fail_evaluation(context, *error)),
             }
         }
     }
@@ -93,9 +93,16 @@ impl Executor<'_> {
                         .try_for_each(|it| self.keep_dry(context, &it.command))?;
                     replies = self.ask_all(context, asks).await;
                 }
-                Err(Stop::Fail(error)) => return Err(Interrupt::RunFailure(Box::new(tell(*error, context)))),
+                Err(Stop::Fail(error)) => return Err(self.fail_evaluation(context, *error)),
             }
         }
+    }
+
+    fn fail_evaluation(&self, context: &ExecutionContext, error: EvaluateError) -> Interrupt {
+        if self.is_simulation() && !matches!(error, EvaluateError::NoAnswer { .. }) {
+            self.unevaluated.set(Some(context.path.clone()));
+        }
+        Interrupt::RunFailure(Box::new(tell(error, context)))
     }
 
     /// A dry run asks its questions for real, so it refuses one that a passed command turns into a change.
@@ -312,7 +319,7 @@ impl Executor<'_> {
         match replied {
             Ok(mut outcome) => {
                 if outcome.take_assumed() {
-                    context.note_assumed();
+                    context.note_assumed(ask.node.as_ref());
                 }
                 let outcome = outcome.without(&request.secrets);
                 self.resume.note_changed_reply(&request, &outcome);
@@ -373,8 +380,10 @@ impl Executor<'_> {
         let mut inner = context.clone();
         if self.is_simulation() {
             inner.replies = Some(Rc::default());
-            if context.uses_assumed(written) {
-                inner.note_assumed();
+            match context.find_assumed(written) {
+                Some(Value::Node(host)) => inner.note_assumed(Some(host)),
+                Some(_) => inner.note_assumed(None),
+                None => {}
             }
         }
         inner

@@ -15,6 +15,7 @@
 //! 5. `Executor::dependents_lock`.
 
 mod act;
+mod assumed;
 mod callers;
 mod cleanup;
 mod cluster_status;
@@ -53,7 +54,6 @@ mod session_state;
 mod start;
 mod state;
 mod step_cache;
-mod step_observer;
 mod stopped;
 mod transfer;
 mod verb;
@@ -81,8 +81,7 @@ pub(crate) use resume::state_comparison::{RESUME_QUESTIONS, STATE_DIFFERS};
 pub(crate) use rollout::admission::{LEADER_FIRST, MEMBER_DOWN};
 pub(crate) use rollout::node_order::LEADER_DONE;
 pub use session_state::SessionState;
-pub(crate) use start::{run_in, run_observed};
+pub(crate) use start::run_in;
 pub use start::{run_plan, run_statement};
 pub use step_cache::StepCache;
-pub(crate) use step_observer::StepObserver;
 pub use stopped::{LEFT_STOPPED, StoppedService};

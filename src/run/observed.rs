@@ -43,10 +43,8 @@ impl Executor<'_> {
         let has_canary = context.is_concurrent && call.wants_canary();
         let text = describe(&call.command.node);
         let is_disruptive = |one: &ServiceTarget| {
-            self.state
-                .borrow()
-                .disruptive
-                .contains(&(text.clone(), one.key()))
+            let (state, key) = (self.state.borrow(), (text.clone(), one.key()));
+            state.disruptive.contains(&key) || state.unseen.get(&key) == Some(&true)
         };
         let needs_turn = |one: &ServiceTarget| {
             is_disruptive(one)
@@ -90,14 +88,22 @@ impl Executor<'_> {
         for one in &services {
             let (key, is_it) = (one.key(), |other: &ServiceTarget| other.is_same_service(one));
             let has_ended = observation.as_ref().is_some_and(|it| it.ended.contains(&key));
-            // A command whose effect nobody saw may have done anything.
-            if has_ended || observation.is_none() {
-                Rc::make_mut(&mut self.state.borrow_mut().disruptive).insert((text.clone(), key.clone()));
-            } else if outcome.is_ok() && running.iter().any(is_it) {
-                effects
-                    .harmless
-                    .borrow_mut()
-                    .insert((statement.clone(), key.clone()));
+            let command = (text.clone(), key.clone());
+            if has_ended {
+                Rc::make_mut(&mut self.state.borrow_mut().disruptive).insert(command);
+            } else if observation.is_none() {
+                // It may have done anything, unless another host has shown what it does.
+                Rc::make_mut(&mut self.state.borrow_mut().unseen)
+                    .entry(command)
+                    .or_insert(true);
+            } else if outcome.is_ok() {
+                Rc::make_mut(&mut self.state.borrow_mut().unseen).insert(command, false);
+                if running.iter().any(is_it) {
+                    effects
+                        .harmless
+                        .borrow_mut()
+                        .insert((statement.clone(), key.clone()));
+                }
             }
             let is_launched = observation.as_ref().is_some_and(|it| it.launched.contains(&key));
             if is_launched {

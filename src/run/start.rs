@@ -3,27 +3,11 @@
 use super::RunEnvironment;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use super::step_observer::StepObserver;
 use super::way_back::WayBack;
 use super::{Ending, RunOptions, SessionState};
 use crate::journal::{EventKind, Recorder};
 use crate::plan::Plan;
 use crate::transport::{Io, StepPath};
-
-/// Carries out a runbook, or a line after what a session has left, with an observer. The session does not change.
-pub(crate) async fn run_observed(
-    plan: &Plan,
-    io: Io<'_>,
-    (options, environment): (&RunOptions, &RunEnvironment),
-    session: Option<&SessionState>,
-    (observer, recorder): (&dyn StepObserver, &mut dyn Recorder),
-) -> Ending {
-    let (is_runbook, session) = (session.is_none(), session.cloned().unwrap_or_default());
-    let plan = &*plan.under_limit(options.limit.as_ref());
-    let mut executor = Executor::new(plan, io, (options, environment), &session, recorder);
-    (executor.is_runbook, executor.observer) = (is_runbook, Some(observer));
-    run_executor(executor, &session).await
-}
 
 /// Carries a plan out.
 ///

@@ -22,6 +22,8 @@ use crate::value::{CommandLine, Secret, Value};
 pub(super) struct State {
     /// Commands, as they are written, that have taken a service down, each with the key of that service.
     pub disruptive: Rc<BTreeSet<(String, String)>>,
+    /// The same for commands that have only run unseen, as before an interruption: `true` until one is seen.
+    pub unseen: Rc<BTreeMap<(String, String), bool>>,
     /// Who is in which group now.
     pub groups: Rc<Groups>,
     pub gate: GateState,

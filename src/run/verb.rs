@@ -59,11 +59,13 @@ impl Executor<'_> {
             }
             return Ok(Value::text(""));
         }
+        let watching = self.watching(context, arguments);
         let bound = self
-            .measured(context, |evaluator, frame| {
+            .measured(&watching, |evaluator, frame| {
                 evaluator.bind_in_module(frame, &verb.module, &verb.parameters, arguments, context.span)
             })
-            .await?;
+            .await;
+        let bound = self.arguments_or_assume(&watching, (verb, arguments), bound)?;
         RepeatedBlock(self).compare_replies(context).await?;
         if verb.irreversible && !context.confirmed.get() {
             let question = Question {
@@ -83,6 +85,9 @@ impl Executor<'_> {
                 self.keep_secret(secret);
             }
             inner = inner.with(&name, value);
+            if watching.is_assumed() {
+                inner = inner.with_assumed(&name, &watching);
+            }
         }
         let mut hosts = Vec::new();
         for membership in &verb.memberships {

@@ -29,6 +29,29 @@ impl SimulatedCluster {
         others.next_back()
     }
 
+    /// The node that leads each declared service whose module can tell, and that service.
+    pub(crate) fn led_services(&self) -> Vec<(String, String)> {
+        let world = self.world.borrow();
+        let (ranks, mut led) = (world.ranks(), Vec::new());
+        let Some(models) = &*self.models.borrow() else {
+            return led;
+        };
+        for service in models.program.all_services() {
+            let leads = |host: &&super::world::Host| {
+                host.services
+                    .get(&service.name)
+                    .is_some_and(|it| ranks.of(&service.name, it) == 1)
+            };
+            let leader = world
+                .hosts
+                .iter()
+                .find(leads)
+                .filter(|_| models.program.leader_fact(&service.module).is_some());
+            led.extend(leader.map(|it| (it.name.clone(), service.name.clone())));
+        }
+        led
+    }
+
     /// Another node that holds servers of the storage and is well.
     pub fn host_elsewhere(&self, here: &str) -> Option<String> {
         let world = self.world.borrow();

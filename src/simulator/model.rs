@@ -11,12 +11,12 @@ use super::SimulatedCluster;
 use super::shell::Shell;
 use super::world::is_modelled;
 use crate::check::{ModelDefinition, Program};
-use crate::evaluate::{Ask, Context, Groups, Measured, Memo, Reply, Stop};
+use crate::evaluate::{Ask, Context, Groups, Measured, Memo, Reply};
 use crate::inventory::{Inventory, NodeName};
 use crate::shell::{CarriedOut, find_carried_out};
 use crate::syntax::{Template, TemplatePart};
 use crate::transport::Outcome;
-use crate::value::Type;
+use crate::value::{Type, Value};
 
 /// The models of a program.
 #[derive(Debug)]
@@ -242,7 +242,7 @@ impl Models {
         }
         let node = NodeName::from(shell.world.borrow().hosts[shell.host].name.as_str());
         let groups = Groups::default();
-        let (around, number) = (shell.clone(), asked.number);
+        let (around, number, read) = (shell.clone(), asked.number, input.clone());
         let measured =
             Measured::answered_by(move |ask| ask_at_once(&around, number, ask, &input), &self.memo);
         let context = Context {
@@ -252,14 +252,13 @@ impl Models {
             masks: &[],
             measured: &measured,
         };
-        match context.simulated(asked.model, &node, &asked.found) {
-            Ok(text) if text.is_empty() => Outcome::nothing(),
-            Ok(text) => Outcome {
+        match context.simulated_once(asked.model, (&node, &read), &asked.found) {
+            Value::Unknown(why) => fail(&why),
+            Value::Text(text) if !text.is_empty() => Outcome {
                 output: format!("{text}\n"),
                 ..Outcome::nothing()
             },
-            Err(Stop::Fail(error)) => fail(&error.to_string()),
-            Err(Stop::Need(_)) => fail("the `simulate` block of this command waits for an answer"),
+            _ => Outcome::nothing(),
         }
     }
 }

@@ -37,6 +37,7 @@ pub(in crate::rehearsal) struct Checkpoint {
     written: usize,
     was_outage: bool,
     sleep_factor: u32,
+    looking: BTreeSet<StepPath>,
 }
 
 impl Checkpoint {
@@ -72,6 +73,7 @@ impl FaultInjector<'_> {
             written: self.written.get(),
             was_outage: self.was_outage.get(),
             sleep_factor: self.sleep_factor.get(),
+            looking: self.looking.borrow().clone(),
         });
     }
 
@@ -111,5 +113,6 @@ impl FaultInjector<'_> {
         self.written.set(checkpoint.written);
         self.was_outage.set(checkpoint.was_outage);
         self.sleep_factor.set(checkpoint.sleep_factor);
+        self.looking.replace(checkpoint.looking.clone());
     }
 }

@@ -150,6 +150,12 @@ impl Gate<'_, '_> {
         budget.loss(&members, losing, &|node| self.domain(budget, node))
     }
 
+    /// The members that have been replaced, and so no longer count as down.
+    pub(in crate::run) fn all_replaced(&self) -> Vec<NodeSet> {
+        let (state, services) = (self.run.state.borrow(), self.run.plan.program.guarded_services());
+        Vec::from_iter(services.map(|it| state.gate.tokens.replaced(&it.qualified_name())))
+    }
+
     fn domain(&self, budget: &Budget, node: &NodeName) -> String {
         match budget {
             Budget::Domains(_, variable) => domain_of(&self.run.plan.inventory, node, variable),

@@ -1,6 +1,6 @@
 //! What the gate would say about a host, without taking it down: for the scheduler, `status` and the prompt.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -53,7 +53,12 @@ pub(in crate::run) struct Forecast<'a, 'w> {
     pub overrides: Overrides<'a>,
     /// Whether a step that only a run can take is an obstacle. The scheduler leaves such a step to the run.
     pub needs_proof: bool,
-    counted: RefCell<HashMap<String, Rc<Counted>>>,
+    /// Whether the budgets and guards of the host's services have passed already, on the same replies.
+    pub is_cleared: bool,
+    /// Whether they have passed in the last call of `obstacle`.
+    pub passed: Cell<bool>,
+    /// The members of each role without regard to `away`. Several forecasts on one reading may share them.
+    pub counted: Rc<RefCell<HashMap<String, Rc<Counted>>>>,
 }
 
 type Found = Result<Option<Obstacle>, Stop>;
@@ -66,7 +71,9 @@ impl<'a, 'w> Forecast<'a, 'w> {
             away: NodeSet::default(),
             overrides: Overrides::default(),
             needs_proof: false,
-            counted: RefCell::default(),
+            is_cleared: false,
+            passed: Cell::new(false),
+            counted: Rc::default(),
         }
     }
 
@@ -91,30 +98,33 @@ impl<'a, 'w> Forecast<'a, 'w> {
             .map(|verb| self.check_verb(node, verb));
         let host_guards = departure.host_guards.iter();
         let host_guards = host_guards.map(|guard| self.check_named(node, &guard.module, &guard.name));
-        let checks = budgets
-            .chain(std::iter::once_with(own))
-            .chain(guards)
-            .chain(verbs);
-        checks.chain(host_guards).find_map(Result::transpose).transpose()
+        let mut checks = budgets.chain(std::iter::once_with(own)).chain(guards);
+        if !self.is_cleared
+            && let Some(found) = checks.find_map(Result::transpose)
+        {
+            return found.map(Some);
+        }
+        self.passed.set(true);
+        verbs.chain(host_guards).find_map(Result::transpose).transpose()
     }
 
     /// The members of a role, counted once for all hosts.
     pub fn members(&self, role: &ServiceTarget) -> Result<Rc<Counted>, Stop> {
-        if let Some(counted) = self.counted.borrow().get(&role.key()) {
-            return Ok(counted.clone());
-        }
         let (service, group) = (&role.service, self.executor.group_of(&role.service));
         let away = self.away.intersection(&group);
-        let mut counted = match service.members.as_ref().filter(|_| !group.is_empty()) {
-            Some(members) => {
+        let known = self.counted.borrow().get(&role.key()).cloned();
+        let mut counted = match (known, service.members.as_ref().filter(|_| !group.is_empty())) {
+            (Some(known), _) => known,
+            (None, Some(members)) => {
                 let frame = Frame::fresh(&service.module, ExecutionTarget::Nowhere);
-                count_members(self.evaluator, &frame, members, group)?
+                Rc::new(count_members(self.evaluator, &frame, members, group)?)
             }
-            None => Counted::of_group(group),
+            (None, None) => Rc::new(Counted::of_group(group)),
         };
-        counted.mark_down(&away);
-        let counted = Rc::new(counted);
         self.counted.borrow_mut().insert(role.key(), counted.clone());
+        if !away.is_empty() {
+            Rc::make_mut(&mut counted).mark_down(&away);
+        }
         Ok(counted)
     }
 

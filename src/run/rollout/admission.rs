@@ -1,8 +1,12 @@
 //! Which of the waiting hosts may be away together with those at work.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, HashSet};
+use std::hash::BuildHasher;
 use std::rc::Rc;
 use std::sync::Arc;
+
+use foldhash::quality::FixedState;
 
 use crate::check::VerbDefinition;
 use crate::check::conventions::{ON_HAND_OVER, ON_LEAVE_HOST};
@@ -28,6 +32,10 @@ const REFUSALS_PER_KIND: usize = 6;
 /// The services with a budget that a host runs, by their places in [`Fleet::roles`].
 pub(super) type Kind = Rc<[usize]>;
 
+/// The candidates whose services' guards have passed in one look, each with the hosts away at that time. A look takes
+/// several rounds of probes, and each guard of a pool reads all its servers.
+pub(super) type Cleared = RefCell<HashSet<u64>>;
+
 /// The hosts of an `on`, and what they run.
 pub(super) struct Fleet {
     pub roles: Vec<(ServiceTarget, NodeSet)>,
@@ -47,7 +55,7 @@ pub(super) struct Fleet {
 }
 
 /// What the choice depends on besides the cluster.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Hash)]
 pub(super) struct Queue {
     /// The hosts that may be chosen, the most urgent first.
     pub candidates: Vec<NodeName>,
@@ -62,7 +70,7 @@ pub(super) struct Queue {
     pub room: usize,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Choice {
     pub chosen: Vec<NodeName>,
     pub refused: Vec<(NodeName, Obstacle)>,
@@ -201,7 +209,7 @@ impl Executor<'_> {
         &self,
         evaluator: &Context<'_>,
         fleet: &Fleet,
-        queue: &Queue,
+        (queue, cleared): (&Queue, &Cleared),
     ) -> Result<Choice, Stop> {
         let mut needs = Needs::default();
         let leaders = self.find_leaders(evaluator, fleet, queue, &mut needs);
@@ -210,7 +218,7 @@ impl Executor<'_> {
         candidates.sort_by_cached_key(|node| (!queue.resumed.contains(node), leads(node)));
         let (mut choice, mut away) = (Choice::default(), queue.busy.clone());
         let mut refusals: BTreeMap<&Kind, usize> = BTreeMap::new();
-        let mut view = None;
+        let (mut view, counted) = (None, Rc::default());
         for node in candidates {
             let kind = &fleet.kinds[node];
             let has_busy_peers = away.iter().any(|other| fleet.shares_a_service(node, other));
@@ -234,7 +242,10 @@ impl Executor<'_> {
                 ..*evaluator
             };
             let mut gate = Forecast::new(self, &evaluator);
-            gate.away = away.clone();
+            // Hosts that finish meanwhile change the masks.
+            let situation = FixedState::default().hash_one((node, &away, evaluator.masks));
+            (gate.away, gate.counted) = (away.clone(), Rc::clone(&counted));
+            gate.is_cleared = cleared.borrow().contains(&situation);
             // An override lets a host go past a refusal, but never beside one of its peers.
             if !has_busy_peers {
                 gate.overrides = Overrides(&self.options.overrides);
@@ -255,6 +266,9 @@ impl Executor<'_> {
                 // Until its probes are answered it counts as chosen, so that few hosts are probed in vain.
                 found => needs.take(found).flatten(),
             };
+            if candidate.gate.passed.get() {
+                cleared.borrow_mut().insert(situation);
+            }
             match obstacle {
                 Some(obstacle) => {
                     *refusals.entry(kind).or_default() += 1;

@@ -70,7 +70,11 @@ impl Executor<'_> {
         }
         let watch = self.gate().host_watch();
         if !self.plan.inventory.installation.services.is_empty() || !on.checked_groups(self.plan).is_empty() {
-            inner.turn.is_resumed |= self.resume.past().is_some_and(|it| it.has_reached(&path));
+            // A rehearsal also replays a journal to begin in the middle of a run.
+            inner.turn.is_resumed |= self
+                .resume
+                .past()
+                .is_some_and(|it| it.is_resumed() && it.has_reached(&path));
             if !context.turn.is_only_host && on.may_activate(self.plan) {
                 watch.note_activation(&node);
             }

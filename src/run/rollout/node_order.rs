@@ -11,7 +11,7 @@ use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::resume::resumed::Difference;
 use crate::run::resume::state_comparison::{OUT_OF_ORDER, STATE_DIFFERS};
-use crate::syntax::{Expression, OnOption};
+use crate::syntax::{Expression, NodeExpression, OnOption};
 use crate::transport::StepPath;
 use crate::value::{Type, Value};
 
@@ -56,7 +56,7 @@ impl Executor<'_> {
     /// Refuses, before the first change, a limit that leaves no node for a necessary step.
     pub(in crate::run) fn check_limit(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         let limit = self.options.limit.as_ref();
-        match limit.and_then(|_| forecast(self.plan, limit).skipped) {
+        match limit.and_then(|_| self.cached("skipped step", || forecast(self.plan, limit).skipped)) {
             Some((span, nodes)) => self.refuse_skipped_step(
                 &ExecutionContext {
                     span,
@@ -141,7 +141,19 @@ impl Executor<'_> {
             .must_name_node(&context.frame.module, &fact.node);
         let last = loop {
             // A resume reads it again, unless a change has followed.
-            let mut read = self.value_as(&context.deciding(), &written, &Type::Nodes).await;
+            let watching = self.watching(&context.deciding(), &written);
+            let mut read = self.value_as(&watching, &written, &Type::Nodes).await;
+            if watching.is_assumed() {
+                let name = Spanned::new(NodeExpression::Name(fact.node.clone()), fact.span);
+                let nodes = read.map(|it| {
+                    if let Value::Nodes(nodes) = it {
+                        nodes
+                    } else {
+                        NodeSet::default()
+                    }
+                });
+                read = self.nodes_or_assume(&watching, &name, nodes).map(Value::Nodes);
+            }
             // During an election, a client prints no name.
             if needs_node && matches!(&read, Ok(Value::Nodes(nodes)) if nodes.is_empty()) {
                 read = Err(context.fail(RunFailureKind::Failed, messages::empty_as_node(&fact.node)));

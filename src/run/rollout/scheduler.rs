@@ -10,7 +10,7 @@ use futures_util::FutureExt;
 use futures_util::future::{LocalBoxFuture, join_all};
 use futures_util::stream::{FuturesUnordered, StreamExt};
 
-use super::admission::{Choice, Fleet, Queue};
+use super::admission::{Choice, Cleared, Fleet, Queue};
 use super::fan_out::{Options, Tally, interrupted};
 use super::node_order::NodeOrder;
 use crate::evaluate::gather;
@@ -148,7 +148,11 @@ impl Executor<'_> {
             .deferred_nodes(&there, &mut NodeOrder::new(on, skipped), &left, &done)
             .await?;
         queue.candidates.retain(|node| !last.contains(node));
-        let choose = self.measured(&there, |evaluator, _| self.choose(evaluator, fleet, &queue));
+        let inputs = (context.step, &queue, self.gate().all_replaced());
+        let cleared = Cleared::default();
+        let choose = self.measured_with_cache(&there, inputs, |evaluator, _| {
+            self.choose(evaluator, fleet, (&queue, &cleared))
+        });
         let mut choice = choose.await?;
         let answers = join_all(choice.chosen.iter().map(|node| self.answers(&there, node))).await;
         let silent = choice.chosen.iter().zip(answers).filter(|(_, answers)| !answers);

@@ -1,6 +1,7 @@
 //! Services that modules declare and this simulation knows nothing of: they run, or they do not.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
 use std::time::Duration;
 
 use super::host::Host;
@@ -10,6 +11,22 @@ use crate::inventory::NodeSet;
 
 /// After so long nothing comes of a service's age any more.
 const GROWN_UP: Duration = Duration::from_secs(60);
+/// Begins the name under which `simulate get` has a leader that nobody could replace.
+const LAST_LEADER: &str = "last-leader-";
+
+/// The order in which the running instances of each declared service were started.
+pub(in crate::simulator) struct Ranks<'w>(BTreeMap<&'w str, Vec<u64>>);
+
+impl Ranks<'_> {
+    /// 1 for the instance that has been running longest, 2 for the next; 0 for one that does not run.
+    pub fn of(&self, name: &str, service: &ServiceState) -> usize {
+        let orders = self
+            .0
+            .get(name)
+            .filter(|_| service.is_declared && service.pid.is_some());
+        orders.map_or(0, |all| 1 + all.partition_point(|it| *it < service.order))
+    }
+}
 
 impl World {
     /// Installs a service on nodes unless some node has it, or this simulation knows it; tells whether
@@ -70,21 +87,64 @@ impl World {
         let now = self.now;
         let node = &mut self.hosts[host];
         let is_there = node.is_on && node.has_storage_network;
-        let mut gone = Vec::new();
+        let (mut gone, mut has_changed) = (Vec::new(), false);
         for (name, service) in node.services.iter_mut().filter(|(_, it)| it.is_declared) {
             let is_up = is_there && service.pid.is_some();
             if service.is_up && !is_up {
                 service.last_up = Some(now);
                 gone.push(name.clone());
             }
+            has_changed |= service.is_up != is_up;
             service.is_up = is_up;
         }
         // A model only runs when it is asked, so it cannot see for itself that the last instance has ended.
+        if !gone.is_empty() || (has_changed && self.remembered.keys().any(|it| it.starts_with(LAST_LEADER))) {
+            self.note_quorums(host, &gone);
+        }
         for name in gone {
             let runs = |it: &Host| it.is_on && it.services.get(&name).is_some_and(|it| it.pid.is_some());
             if !self.hosts.iter().any(runs) {
                 self.remembered
                     .insert(format!("all-stopped-{name}"), "yes".to_owned());
+            }
+        }
+    }
+
+    /// Remembers a leader that goes down while another service, which may have to elect its successor, lacks a majority.
+    fn note_quorums(&mut self, host: usize, gone: &[String]) {
+        let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
+        for (name, service) in self
+            .hosts
+            .iter()
+            .flat_map(|it| &it.services)
+            .filter(|it| it.1.is_declared)
+        {
+            let (up, all) = counts.entry(name).or_default();
+            (*up, *all) = (*up + usize::from(service.is_up), *all + 1);
+        }
+        let lacking = Vec::from_iter(
+            counts
+                .iter()
+                .filter(|(_, (up, all))| up * 2 <= *all)
+                .map(|it| *it.0),
+        );
+        self.remembered.retain(|key, _| {
+            let voters = key
+                .strip_prefix(LAST_LEADER)
+                .and_then(|it| it.split_once("-without-"));
+            voters.is_none_or(|(_, voters)| lacking.contains(&voters))
+        });
+        for name in gone {
+            let order = self.hosts[host].services[name].order;
+            let mut others = self.hosts.iter().filter_map(|it| it.services.get(name));
+            if others.any(|it| it.is_up && it.order < order) {
+                continue;
+            }
+            for voters in lacking.iter().filter(|it| *it != name) {
+                let key = format!("{LAST_LEADER}{name}-without-{voters}");
+                self.remembered
+                    .entry(key)
+                    .or_insert_with(|| self.hosts[host].name.clone());
             }
         }
     }
@@ -117,16 +177,15 @@ impl World {
         }
     }
 
-    /// Which instance of a service has been running for longest: 1, the next one 2, and so on; 0 for
-    /// one that does not run.
-    pub(in crate::simulator) fn rank_of(&self, host: usize, name: &str) -> usize {
-        let order = |host: usize| {
-            let service = self.hosts[host].services.get(name)?;
-            service.pid.map(|_| service.order)
-        };
-        let Some(own) = order(host) else { return 0 };
-        let others = (0..self.hosts.len()).filter_map(order);
-        1 + others.filter(|other| *other < own).count()
+    pub(in crate::simulator) fn ranks(&self) -> Ranks<'_> {
+        let mut orders: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+        for (name, service) in self.hosts.iter().flat_map(|host| &host.services) {
+            if service.is_declared && service.pid.is_some() {
+                orders.entry(name).or_default().push(service.order);
+            }
+        }
+        orders.values_mut().for_each(|it| it.sort_unstable());
+        Ranks(orders)
     }
 
     /// For how long a service has been running, up to [`GROWN_UP`].
@@ -190,22 +249,15 @@ impl World {
 
     /// The node whose declared services have been running for second longest: it would lead next.
     pub fn next_to_lead(&self) -> Option<usize> {
-        (0..self.hosts.len()).find(|host| {
-            let mut services = self.hosts[*host].services.iter();
-            services.any(|(name, service)| service.is_declared && self.rank_of(*host, name) == 2)
-        })
+        let ranks = self.ranks();
+        let is_second = |host: &Host| host.services.iter().any(|(name, it)| ranks.of(name, it) == 2);
+        self.hosts.iter().position(is_second)
     }
 
     /// What `simulated-services` prints: how each declared service truly is, on each node.
     pub fn write_declared(&self) -> String {
         let mut text = "service node state rank age silent\n".to_owned();
-        let mut orders: BTreeMap<&str, Vec<_>> = BTreeMap::new();
-        for (name, service) in self.hosts.iter().flat_map(|host| &host.services) {
-            if service.pid.is_some() {
-                orders.entry(name).or_default().push(service.order);
-            }
-        }
-        orders.values_mut().for_each(|it| it.sort_unstable());
+        let ranks = self.ranks();
         for host in &self.hosts {
             let declared = host.services.iter().filter(|(_, service)| service.is_declared);
             for (name, service) in declared {
@@ -215,14 +267,13 @@ impl World {
                     (true, false, Some(_)) => "cut",
                     (true, true, Some(_)) => "running",
                 };
-                let older = || orders[name.as_str()].partition_point(|it| *it < service.order);
-                let rank = service.pid.map_or(0, |_| older() + 1);
                 let age = match state {
                     "running" | "cut" => self.age_of(service).as_secs(),
                     _ => 0,
                 };
                 let silent = self.silence_of(service).as_secs();
-                text.push_str(&format!("{name} {} {state} {rank} {age}s {silent}s\n", host.name));
+                let rank = ranks.of(name, service);
+                let _ = writeln!(text, "{name} {} {state} {rank} {age}s {silent}s", host.name);
             }
         }
         text

@@ -21,6 +21,8 @@ impl World {
     pub(in crate::simulator) fn fingerprint(&self, is_coarse: bool) -> u64 {
         let mut hasher = FixedState::default().build_hasher();
         let hasher = &mut hasher;
+        let ranks = self.ranks();
+        (is_coarse && self.has_young_service()).hash(hasher);
         for (place, host) in self.hosts.iter().enumerate() {
             host.write_state(hasher);
             if !is_coarse {
@@ -33,11 +35,10 @@ impl World {
                 (service.is_enabled, service.is_broken, service.is_wiped).hash(hasher);
                 self.service_pids(place, name, None).len().hash(hasher);
                 if service.is_declared {
-                    self.rank_of(place, name).hash(hasher);
-                    match is_coarse {
-                        true => self.has_young_service().hash(hasher),
-                        false => (self.age_of(service), self.silence_of(service)).hash(hasher),
-                    }
+                    ranks.of(name, service).hash(hasher);
+                    (!is_coarse)
+                        .then(|| (self.age_of(service), self.silence_of(service)))
+                        .hash(hasher);
                 }
             }
         }
