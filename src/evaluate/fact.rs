@@ -31,7 +31,8 @@ impl Context<'_> {
         if self.measured.is_by_hand
             && let Some(by_hand) = self.program.fact_by_hand(fact)
         {
-            let _ = self.measure(frame, by_hand, Vec::new(), at);
+            let taken = arguments.into_iter().take(by_hand.parameters.len());
+            let _ = self.measure(frame, by_hand, taken.collect(), at);
             return Ok(Value::unknown("a person reads it"));
         }
         let node = match &frame.place {

@@ -48,7 +48,11 @@ impl Context<'_> {
             inner = inner.with(&parameter, value);
         }
         let mut verdict = Verdict::yes();
-        match self.judge_body(inner, &guard.body, &mut verdict) {
+        let by_hand = self
+            .measured
+            .is_by_hand
+            .then(|| self.program.guard_by_hand(guard));
+        match self.judge_body(inner, &by_hand.flatten().unwrap_or(guard).body, &mut verdict) {
             Err(Stop::Fail(error)) => Ok(Verdict::unknown(error.to_string())),
             Err(need) => Err(need),
             Ok(()) => Ok(verdict),

@@ -55,7 +55,11 @@ impl<'p> Walker<'p> {
             if is_single {
                 self.deferred = outer;
                 let others = known.filter(|it| it.len() > 1 && resolved.step.acts());
-                let hint = others.map(|it| format!("if {host} is down, use another of {it}"));
+                let hint = others.map(|it| match self.depth {
+                    0 => format!("if {host} is down, use another of {it}"),
+                    // The set may differ from host to host, which would keep them from sharing their lines.
+                    _ => "if the next host is down, use another of its group".to_owned(),
+                });
                 let hint = hint.map(|it| Item::new(step, Content::Comment(it)));
                 return hint.into_iter().chain(items).chain(deferred).collect();
             }

@@ -82,7 +82,12 @@ impl Content {
             general.forget_host(host, variable);
             addressed.target.clone_from(&general.target);
         } else if let Some(text) = general.words_mut() {
-            *text = replace_host(text, host, &format!("${variable}"));
+            // A full stop after a name is not a part of it.
+            let words = text.split_inclusive(char::is_whitespace).map(|it| {
+                let (word, end) = it.split_at(it.trim_end().trim_end_matches('.').len());
+                replace_host(word, host, &format!("${variable}")) + end
+            });
+            *text = words.collect();
         }
         [general, addressed, self]
     }

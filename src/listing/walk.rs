@@ -231,6 +231,10 @@ impl<'p> Walker<'p> {
             (StepKind::Try(_, otherwise), _) if otherwise.iter().all(Step::is_note) => {
                 self.titled("if any of this fails, continue after it", body)
             }
+            // Any failure stops the person anyway.
+            (StepKind::Try(_, otherwise), _) if matches!(&otherwise[..], [only] if is_fail(only)) => {
+                self.steps(body)
+            }
             (StepKind::Try(..), _) => self.titled("try", body),
             (StepKind::Retry { times, .. }, _) => self.titled(
                 &format!("up to {} times, until all of it succeeds", text(times)),
@@ -547,6 +551,10 @@ fn is_output(value: &Spanned<Expression>) -> bool {
         _ => return false,
     };
     matches!(&body[..], [only] if matches!(only.node, Statement::Command(_)))
+}
+
+fn is_fail(step: &Step) -> bool {
+    matches!(step.kind, StepKind::Simple(SimpleWord::Fail, _))
 }
 
 fn ending(scope: &Scope, step: &Step) -> Option<String> {

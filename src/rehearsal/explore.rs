@@ -162,24 +162,25 @@ fn sum_up(scene: Scene<'_>, baseline: Attempt, mut attempts: Vec<Attempt>) -> Ve
     attempts.sort_by(|left, right| {
         (left.schedule.0.len(), &left.schedule).cmp(&(right.schedule.0.len(), &right.schedule))
     });
-    let mut grouped: BTreeMap<(Span, Promise), (Attempt, usize)> = BTreeMap::new();
+    let mut groups: BTreeMap<(Span, Promise), Vec<Attempt>> = BTreeMap::new();
     for (index, attempt) in attempts.into_iter().enumerate() {
         let attempt = match index < MOST_SHRUNK {
             true => shrink(scene, &start, &result, attempt),
             false => attempt,
         };
         let finding = tell_attempt(scene, &attempt, 0);
-        grouped
+        groups
             .entry((finding.at, finding.promise))
-            .and_modify(|(_, others)| *others += 1)
-            .or_insert((attempt, 0));
+            .or_default()
+            .push(attempt);
     }
     // The search takes short cuts. A finding must also come of the plain run that `--replay` makes.
     let replay = |it: &Attempt| attempt(scene, &start, &it.schedule, Some(&result), Known::default());
-    let found = grouped.into_values().filter(|it| replay(&it.0).broken.is_some());
-    found
-        .map(|(attempt, others)| tell_attempt(scene, &attempt, others))
-        .collect()
+    let found = groups.values().filter_map(|group| {
+        let at = group.iter().position(|it| replay(it).broken.is_some())?;
+        Some(tell_attempt(scene, &group[at], group.len() - at - 1))
+    });
+    found.collect()
 }
 
 /// What came of one schedule.

@@ -1,19 +1,21 @@
 //! `quorate expand --plain`, typed into a real shell whose `ssh` only takes notes.
 
+mod generated;
+mod typist;
+
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use quorate::journal::Event;
-use quorate::library::RUNBOOKS;
+use quorate::journal::{Event, RunFailure};
+use quorate::library::{MODULES, RUNBOOKS};
 use quorate::run::run_plan;
 use quorate::simulator::SimulatedCluster;
 use quorate::transport::{Answers, Io, Outcome, Purpose, Request, Transport, TransportError};
 use quorate::{InventoryChoice, Project, RunOptions};
-use regex::Regex;
 
+use self::typist::type_in;
 use crate::local_host::{Host, Way, told};
 use crate::support::{Finish, program};
 
@@ -39,42 +41,32 @@ const GIVEN: &[(&str, &str, &str)] = &[
     ("take-node-down", "", "target=node2 away=1h reason=fans"),
 ];
 
-/// Prints the host and the words of each command. It carries out only a loop over services.
-const SSH: &str = r#"ssh() {
-  host=$1; shift
-  case $* in
-  'for it in '*) (service() { ssh "$host" service "$@"; }; eval "$*") ;;
-  *) printf '%s\t%s\0' "$host" "$*" ;;
-  esac
-}
-"#;
+/// Answers a request in place of the simulated cluster, or leaves it to that.
+type Intercept<'i> = dyn Fn(&Request) -> Option<Outcome> + 'i;
 
-type Commands = BTreeMap<String, Vec<String>>;
-
-struct Spy<'c>(&'c SimulatedCluster, RefCell<Vec<Request>>);
+struct Spy<'c>(&'c SimulatedCluster, &'c Intercept<'c>);
 
 #[async_trait::async_trait(?Send)]
 impl Transport for Spy<'_> {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
-        self.1.borrow_mut().push(request.clone());
-        self.0.transport().carry_out(request).await
+        match self.1(request) {
+            Some(outcome) => Ok(outcome),
+            None => self.0.transport().carry_out(request).await,
+        }
     }
 }
 
-fn simulate(runbook: &str, cluster: Option<&str>, given: &str) -> Vec<Request> {
-    let choice = InventoryChoice::Simulated(cluster.map(PathBuf::from));
-    let mut project = Project::for_script(Path::new(runbook), &choice).expect("it has a cluster");
-    project.check_file(Path::new(runbook)).expect("it is shipped");
+fn simulate_with(project: &Project, given: &str, intercept: &Intercept<'_>) -> Option<RunFailure> {
     let given = given.split(' ').filter_map(|it| it.split_once('='));
     let plan = project.plan(
         &given
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .collect(),
     );
-    let plan = plan.unwrap_or_else(|error| panic!("{runbook}: {error}"));
+    let plan = plan.expect("it has its parameters");
     let cluster = SimulatedCluster::new(project.shape().expect("it is simulated").clone());
     cluster.learn(&plan.program, &plan.inventory);
-    let spy = Spy(&cluster, RefCell::default());
+    let spy = Spy(&cluster, intercept);
     let answers = Answers {
         yes: true,
         simulated: true,
@@ -91,8 +83,7 @@ fn simulate(runbook: &str, cluster: Option<&str>, given: &str) -> Vec<Request> {
         &RunOptions::default(),
         &mut Vec::<Event>::new(),
     ));
-    assert_eq!(ending.failure, None, "{runbook}");
-    spy.1.into_inner()
+    ending.failure
 }
 
 fn list(words: &[String], input: &str) -> String {
@@ -129,53 +120,20 @@ fn words(line: &str) -> Vec<String> {
     line.split(' ').map(str::to_owned).collect()
 }
 
-/// What each host gets from a person who types the listing, with the values of the simulation.
-fn type_in(listing: &str) -> Commands {
-    let pattern = |it: &str| Regex::new(it).expect("it is a pattern");
-    let lines = listing.lines().skip(2).map(|line| {
-        if let Some(found) = pattern(r"^ *read -r (\w+)  # in the simulation: (.*)").captures(line) {
-            return format!(
-                "{}={}",
-                &found[1],
-                shlex::try_quote(&found[2]).expect("it is text")
-            );
-        }
-        if line.starts_with("read -rs ") {
-            return String::new();
-        }
-        let Some(found) = pattern(r"^ *# by hand on (\S+): (.*)").captures(line) else {
-            return line.to_owned();
-        };
-        let hosts = quorate::inventory::NodeSet::expand(&found[1]).expect("they are nodes");
-        let sent = hosts.iter().map(|host| {
-            let title = found[2].replace("$node", host.as_str());
-            format!("ssh {host} {}\n", shlex::try_quote(&title).expect("it is text"))
-        });
-        sent.collect()
-    });
-    let output = feed(
-        &mut Command::new("sh"),
-        &(SSH.to_owned() + &Vec::from_iter(lines).join("\n")),
-    );
-    assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{listing}");
-    let mut commands = Commands::new();
-    for (host, command) in String::from_utf8_lossy(&output.stdout)
-        .split('\0')
-        .filter_map(|it| it.split_once('\t'))
-    {
-        commands
-            .entry(host.to_owned())
-            .or_default()
-            .push(command.to_owned());
-    }
-    commands
-}
-
 /// A command as a listing may show it: whole, or by its title, or without that.
 fn forms(request: &Request) -> [String; 3] {
     let text = request.command.as_str();
     let body = text.split_once('\n').map_or(text, |it| it.1.trim());
     [text.to_owned(), request.command.to_string(), body.to_owned()]
+}
+
+/// Whether a module lists other commands for the verb that has sent a request.
+fn has_stand_in(request: &Request) -> bool {
+    let lines = MODULES.iter().flat_map(|it| it.text.lines());
+    let verbs = lines.filter_map(|it| it.strip_prefix("verb by-hand-")?.split(['(', ' ']).next());
+    verbs
+        .into_iter()
+        .any(|verb| request.path.parts().any(|it| it.starts_with(verb)))
 }
 
 #[test]
@@ -188,37 +146,65 @@ fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
             cluster.map_or("--sim".to_owned(), |it| format!("--sim={it}")),
         ];
         line.extend(given.split_whitespace().map(|it| format!("--set={it}")));
-        let (listing, sent) = (list(&line, ""), simulate(runbook, cluster, given));
-        let (acts, probes): (Vec<_>, Vec<_>) = sent.iter().partition(|it| it.purpose == Purpose::Act);
-        assert!(!acts.is_empty(), "{runbook}");
-        let probes: std::collections::HashSet<String> = probes.into_iter().flat_map(forms).collect();
-        let mut typed = type_in(&listing);
-        typed
-            .values_mut()
-            .for_each(|commands| commands.retain(|it| !probes.contains(it)));
-        for act in acts {
+        let choice = InventoryChoice::Simulated(cluster.map(PathBuf::from));
+        let (project, _) = Project::open(Path::new(runbook), &choice).expect("it is shipped");
+        let sent = RefCell::new(Vec::new());
+        let failure = simulate_with(&project, given, &|request| {
+            sent.borrow_mut()
+                .extend((request.purpose == Purpose::Act).then(|| request.clone()));
+            None
+        });
+        assert_eq!((failure, sent.borrow().is_empty()), (None, false), "{runbook}");
+        let hosts = Vec::from_iter(project.inventory().nodes().map(|it| it.name.as_str())).join(",");
+        let listing = list(&line, "");
+        assert!(!listing.contains("$_"), "a private name:\n{listing}");
+        let typed = type_in(&listing, &hosts);
+        for act in sent.take().iter().filter(|it| !has_stand_in(it)) {
             let host = act.node.as_ref().map(ToString::to_string).unwrap_or_default();
-            // Hosts that work side by side may call the same balancer in any order.
-            let is_shared = act.path.bodies().count() > 1;
-            let commands = typed.entry(host.clone()).or_default();
-            let at = commands.iter().position(|it| forms(act).contains(it));
-            let at = at.filter(|at| {
-                *at == 0
-                    || is_shared
-                    || ["patch-nodes", "reboot-nodes", "roll-back-nodes"].contains(&runbook)
-                        && host.starts_with("lb")
-            });
-            let at = at.unwrap_or_else(|| {
-                panic!(
-                    "{runbook}: `{}` is not next on {host}: {commands:?}\n{listing}",
-                    act.command
-                )
-            });
-            commands.remove(at);
+            assert!(
+                forms(act).iter().any(|it| typed.has(&host, it)),
+                "{runbook}: no `{}` on {host}, at {}:\n{listing}",
+                act.command,
+                act.path
+            );
         }
-        typed.retain(|_, commands| !commands.is_empty());
-        assert_eq!(typed, Commands::new(), "{runbook}:\n{listing}");
     }
+}
+
+#[test]
+fn patch_night_is_short_and_has_the_usual_commands() {
+    let listing = list(&words("patch-nodes --sim=shop"), "");
+    assert!(listing.lines().count() <= 100, "{listing}");
+    let typed = type_in(&listing, "web1,db1");
+    let mut commands = typed.0.iter();
+    for (host, command) in [
+        ("lb1", "state drain"),
+        ("lb2", "state drain"),
+        ("web1", "apt-get upgrade"),
+        ("web1", "reboot"),
+        ("lb1", "state ready"),
+        ("db1", "patronictl switchover"),
+        ("db1", "apt-get upgrade"),
+    ] {
+        let is_next = commands.any(|it| it.0 == host && it.1.contains(command));
+        assert!(is_next, "no `{command}` on {host}:\n{listing}");
+    }
+}
+
+#[test]
+fn listing_grows_with_the_kinds_of_hosts_and_not_with_their_number() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let lengths = [4, 200].map(|count| {
+        let inventory = folder.path().join("cluster.toml");
+        let text = format!("name = 'web'\n[groups]\nweb = 'w[1-{count}]'\n");
+        std::fs::write(&inventory, text).expect("it is written");
+        let runbook =
+            r#"on web serially < if (probe "role") is "$node" < run "resign $node" >; restart nginx >"#;
+        list(&words(&format!("- -i {}", inventory.display())), runbook)
+            .lines()
+            .count()
+    });
+    assert_eq!(lengths[0], lengths[1]);
 }
 
 #[test]
@@ -249,10 +235,13 @@ fn a_listing_is_short_and_follows_the_article() {
         .iter()
         .chain(clients.iter().rev())
         .map(|it| format!("service {it} start"));
-    assert_eq!(
-        type_in(&listing)["node1"][1..],
-        Vec::from_iter(stops.chain(starts))
-    );
+    let typed = type_in(&listing, "node1");
+    let mut changes = typed.on("node1");
+    changes.retain(|it| it.ends_with(" stop") || it.ends_with(" start"));
+    assert_eq!(changes, Vec::from_iter(stops.chain(starts)), "{listing}");
+    for check in ["pstorage -c pcs1 stat", "fuser"] {
+        assert!(typed.0.iter().any(|it| it.1.contains(check)), "{listing}");
+    }
 }
 
 #[test]
@@ -262,7 +251,7 @@ fn a_listing_changes_nothing_when_it_is_run_as_a_script() {
         let shell = words(shell);
         let output = feed(
             Command::new(&shell[0]).args(&shell[1..]),
-            &format!("{SSH}{listing}"),
+            &format!("ssh() {{ echo \"$*\"; }}\n{listing}"),
         );
         assert_eq!(
             (output.status.code(), &output.stdout[..]),
@@ -296,7 +285,7 @@ fn real_hosts_get_their_own_commands_and_no_simulated_values() {
     let commands = commands.map(|it| it.split("  #").next().unwrap_or(it));
     let script = Vec::from_iter(commands)
         .join("\n")
-        .replace("read -r host", "host=a3");
+        .replace("read -r node", "node=a3");
     let stand_in = "ssh() { echo \"$1: $(shift; sudo() { [ $1 != -n ] || { eval \"$4\"; return; }; echo \"sudo $*\"; }; alias my-tool='sudo my-tool'; eval \"$*\")\" | tr ' ' _; }\n";
     let output = feed(&mut Command::new("dash"), &format!("{stand_in}{script}\n"));
     let sent = String::from_utf8_lossy(&output.stdout);
@@ -328,6 +317,10 @@ fn typed_listing_does_what_the_runbook_says() {
         (
             r#"on a < let x = probe "echo a,b"; run "P=p && save \$P$x {$x,c}" >"#,
             "[pa,b][a,b][c]",
+        ),
+        (
+            r#"on a < let x = probe "echo 'a b;*'"; run "save $x" >"#,
+            "[a b;*]",
         ),
         (r#"on a < let PATH = probe "fine"; run "save $PATH" >"#, "[word]"),
         (

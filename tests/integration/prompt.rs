@@ -186,6 +186,23 @@ fn the_advice_of_status_and_listed_commands_can_be_typed() {
 }
 
 #[test]
+fn narrow_terminal_has_to_break_no_line() {
+    let mut prompt = Prompt::open((400, 80), &["--sim=one_mds_down"]);
+    for line in [
+        "service pstorage-mdsd stop",
+        "on node[1-2] serially < stop pstorage-mdsd >",
+        ":why",
+        ":help",
+    ] {
+        if prompt.say(line).trim_end().ends_with("[yes/no]") {
+            prompt.say("yes");
+        }
+    }
+    let broken = (0..400).filter(|row| prompt.terminal.cells().row_wrapped(*row));
+    assert_eq!(broken.count(), 0, "{}", prompt.terminal.screen());
+}
+
+#[test]
 fn a_reboot_that_the_cluster_misses_asks_nothing() {
     let mut prompt = Prompt::open((200, 200), &["--sim"]);
     prompt.say(

@@ -58,3 +58,70 @@ fn shipped_runbooks_keep_their_promises_on_inventories_of_init() {
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
 }
+
+const OWN_HOSTS: &str = "name = 'mine'\n[groups]\nweb = 'w[1-3]'\n";
+
+/// The exit code and the output of quorate in a folder with `cluster.toml` and `job.runbook`.
+fn in_folder(inventory: &str, runbook: &str, line: &str) -> (Option<i32>, String) {
+    let folder = TempDir::new().expect("a folder can be made");
+    for (name, text) in [("cluster.toml", inventory), ("job.runbook", runbook)] {
+        std::fs::write(folder.path().join(name), text).expect("the folder is writable");
+    }
+    let output = program().current_dir(&folder).args(line.split(' ')).finish();
+    (output.status.code(), crate::local_host::told(&output))
+}
+
+#[test]
+fn simulation_uses_the_inventory_that_the_runbook_fits() {
+    for (runbook, host) in [
+        ("on web serially < restart nginx >", "w2"),
+        ("on all_nodes serially < run \"touch /tmp/a\" >", "w2"),
+        ("use etcd\non etcd_nodes serially < restart etcd >", "n2"),
+        (
+            "use pstorage\non mds_nodes serially < restart pstorage-mdsd >",
+            "node2",
+        ),
+    ] {
+        for command in ["run --yes", "plan", "expand --plain", "rehearse --replay none"] {
+            let (code, said) = in_folder(OWN_HOSTS, runbook, &format!("{command} job --sim"));
+            let names = [host.to_owned(), host.replace('2', "[")];
+            let is_there = command.starts_with("rehearse") || names.iter().any(|it| said.contains(it));
+            assert!(code == Some(0) && is_there, "{command}: {runbook}\n{said}");
+        }
+    }
+}
+
+#[test]
+fn simulation_assumes_what_only_a_real_host_knows() {
+    let leader = "fact leader: node < on any web < probe \"appctl leader\" > >\n";
+    let table = "fact members: table(host: node, role: string) < on any web < probe \"appctl members\" > | columns >\n";
+    for runbook in [
+        format!("{leader}on web serially, leader last < run \"touch /tmp/a\" >"),
+        format!("{leader}on leader < run \"touch /tmp/a\" >"),
+        format!("{leader}let first = leader\non web - $first serially < run \"touch /tmp/a\" >"),
+        format!("{table}for member in members < on ${{member.host}} < run \"touch /tmp/a\" > >"),
+        format!(
+            "{table}on (members | where role is \"replica\" | get host) serially < run \"touch /tmp/a\" >"
+        ),
+    ] {
+        for command in ["run --yes", "expand --plain", "rehearse"] {
+            let (code, said) = in_folder(OWN_HOSTS, &runbook, &format!("{command} job --sim"));
+            assert_eq!(code, Some(0), "{command}: {runbook}\n{said}");
+        }
+        let (code, said) = in_folder(OWN_HOSTS, &runbook, "rehearse --strict job --sim");
+        assert_eq!(code, Some(6), "{runbook}\n{said}");
+    }
+}
+
+#[test]
+fn steps_that_ran_count_as_reached() {
+    for body in [
+        "reboot",
+        "losing $node < run \"touch /tmp/a\" >",
+        "if $node is w1 < reboot >",
+    ] {
+        let runbook = format!("on web serially < {body} >");
+        let (code, said) = in_folder(OWN_HOSTS, &runbook, "rehearse --strict --replay none job --sim");
+        assert_eq!(code, Some(0), "{runbook}\n{said}");
+    }
+}

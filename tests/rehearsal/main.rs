@@ -67,13 +67,16 @@ fn main() {
     let shared = Trial::test("what_runs_share_comes_to_the_same", || {
         compare_shared().map_err(Failed::from)
     });
+    let many = Trial::test("many_hosts_of_a_kind_get_the_findings_of_a_few", || {
+        compare_sizes().map_err(Failed::from)
+    });
     libtest_mimic::run(
         &arguments,
         support::sample(trials)
             .into_iter()
             .chain(shapes)
             .chain(support::sample(shipped))
-            .chain([pair, bystander, shared])
+            .chain([pair, bystander, shared, many])
             .collect(),
     )
     .exit();
@@ -169,6 +172,55 @@ fn compare_shared() -> Result<(), String> {
             Ok(0) => return Err(format!("{name}: no run starts along the baseline run")),
             Ok(_) => {}
             Err(differs) => return Err(format!("{name}: {differs}")),
+        }
+    }
+    Ok(())
+}
+
+/// Three hosts get every fault, and 120 are searched in parts.
+fn compare_sizes() -> Result<(), String> {
+    let service = "service app < on web; command \"systemctl $action app\"; may lose 1 node >";
+    let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+    for (body, is_safe) in [
+        ("restart app", true),
+        (
+            "stop app; undo < start app >; run \"touch /tmp/a\"; start app",
+            true,
+        ),
+        (
+            "stop app; try < run \"touch /tmp/a\"; start app > else < note \"next\" >",
+            false,
+        ),
+        (
+            "run \"touch /tmp/a\"; undo < stop app >; run \"touch /tmp/b\"; restart app",
+            false,
+        ),
+    ] {
+        let mut results = Vec::new();
+        for count in [3, 120] {
+            let (cluster, file) = (folder.path().join("web.toml"), folder.path().join("a.runbook"));
+            let text = format!(
+                "# rehearse --sim {}\n{service}\non web serially < {body} >\n",
+                cluster.display()
+            );
+            std::fs::write(
+                &cluster,
+                format!("name = 'web'\n[groups]\nweb = 'w[1-{count}]'\n"),
+            )
+            .and_then(|()| std::fs::write(&file, &text))
+            .map_err(|error| error.to_string())?;
+            let rehearsal = match check_and_rehearse(&file, &text)?.1 {
+                Found::Problems(told) => return Err(told),
+                Found::Rehearsed(rehearsal) => rehearsal,
+            };
+            let promises = Vec::from_iter(rehearsal.findings.iter().map(|it| (it.at, it.promise)));
+            results.push((promises, rehearsal.coverage.runs));
+        }
+        let [(few, few_runs), (many, many_runs)] = &results[..] else {
+            unreachable!("there are two sizes")
+        };
+        if few != many || few.is_empty() != is_safe || *many_runs > 5 * few_runs {
+            return Err(format!("{body}: {results:?}"));
         }
     }
     Ok(())

@@ -46,6 +46,12 @@ impl Program {
             .filter(|it| it.module == fact.module && self.origin(it.span) != Origin::Runbook)
     }
 
+    /// The same for a guard.
+    pub(crate) fn guard_by_hand(&self, guard: &GuardDefinition) -> Option<&Arc<GuardDefinition>> {
+        self.guard(&guard.module, &[BY_HAND, &guard.name].concat())
+            .filter(|it| it.module == guard.module && self.origin(it.span) != Origin::Runbook)
+    }
+
     /// The verb of a service whose name begins with `prefix`.
     pub(crate) fn service_verb(
         &self,

@@ -66,7 +66,7 @@ pub(crate) const WATCH: &str = "watch";
 pub(crate) const MAY_STAY_OUT: &str = "may-stay-out";
 /// The setting that `take-out` sets to its time.
 pub(crate) const SILENCE_LENGTH: &str = "silence-length";
-/// With the name of a verb or fact of the same module: what a person types in its place.
+/// With the name of a verb, fact or guard of the same module: what a person types in its place.
 pub(crate) const BY_HAND: &str = "by-hand-";
 /// The parameter of a guard for the hosts that go down.
 pub(crate) const LOSING: &str = "losing";

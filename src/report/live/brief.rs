@@ -266,7 +266,8 @@ impl<'a, W: Write> LiveReport<'a, W> {
         let phase = match (phase, &turn.told) {
             (Phase::Upkeep, _) => return,
             (Phase::WaitingFor(one), Some(Phase::WaitingFor(all))) if all.contains(&one[0]) => return,
-            (Phase::WaitingFor(one), _) => {
+            // A reboot has started them all, but a `start` gets to the next service after this wait.
+            (Phase::WaitingFor(one), _) if !starts_services(&place.path) => {
                 let all = brief.down.get(&name).filter(|all| all.contains(&one[0]));
                 Phase::WaitingFor(all.cloned().unwrap_or(one))
             }
@@ -500,4 +501,10 @@ impl<'a, W: Write> LiveReport<'a, W> {
         (!groups.is_empty())
             .then(|| format!("{} ({} into the run)", groups.join("; "), write_length(self.now)))
     }
+}
+
+/// Whether a path leads through a `start` or `restart`.
+fn starts_services(path: &StepPath) -> bool {
+    path.parts()
+        .any(|it| it.starts_with("start ") || it.starts_with("restart "))
 }
