@@ -110,6 +110,12 @@ pub(super) fn prepare_plan(
     request: PlanRequest<'_>,
     style: Style,
 ) -> Result<PreparedPlan, Stop> {
+    if let Some(file) = &project.unfit_inventory {
+        say(&format!(
+            "note: this simulates an example cluster, because {} does not fit; pass it with -i to see why\n",
+            file.display()
+        ));
+    }
     if request.becomes {
         project.become_root();
     }

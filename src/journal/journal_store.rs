@@ -112,22 +112,31 @@ impl MemoryPages {
         }
     }
 
-    /// Starts the blocks again in which an `undo` has sent a command under such a path, as a real resume does.
-    pub(crate) fn begin_anew(&mut self, is_wanted: impl Fn(&StepPath) -> bool) {
+    /// Starts the blocks again in which an `undo` has sent a command under such a path, as a real resume does. Returns
+    /// whether there was one.
+    pub(crate) fn begin_anew(&mut self, is_wanted: impl Fn(&StepPath) -> bool) -> bool {
         let past = self.read_all();
-        for body in past.taken_back().bodies {
-            if past
-                .commands_in(&body)
+        let mut bodies = past.taken_back().bodies;
+        bodies.retain(|body| {
+            let commands = past.commands_in(body);
+            commands
                 .iter()
                 .any(|(path, _)| path.is_cleanup() && is_wanted(path))
-            {
-                self.push(Entry::BegunAnew(super::BegunAnew {
-                    when: String::new(),
-                    who: String::new(),
-                    path: body.as_str().to_owned(),
-                }));
-            }
-        }
+        });
+        bodies.iter().for_each(|it| self.forget(it));
+        !bodies.is_empty()
+    }
+
+    pub(crate) fn forget(&mut self, path: &StepPath) {
+        self.push(Entry::BegunAnew(super::BegunAnew {
+            when: String::new(),
+            who: String::new(),
+            path: path.as_str().to_owned(),
+        }));
+    }
+
+    pub(crate) fn last_cleanups(&self) -> Vec<StepPath> {
+        self.read_all().last_cleanups()
     }
 
     fn read_all(&self) -> Rc<RunHistory> {

@@ -218,6 +218,11 @@ verb on-changing-block <
     > else < on-failing-host >
   >
 >
+
+verb by-hand-on-changing-block <
+  undo with caller
+  if $node in {group} < undo < > else < wait up to 5m until {name}-works every 1s{watch} > >
+>
 "#
     )
 }

@@ -192,6 +192,7 @@ impl Walker<'_> {
                 test,
                 holding,
                 as_long_as,
+                limit,
                 ..
             } => {
                 let length = holding
@@ -204,6 +205,9 @@ impl Walker<'_> {
                     (false, None) => format!("wait: until {}", about(test)),
                     (false, Some(length)) => format!("wait: until {}, for {length} in a row", about(test)),
                 };
+                if self.is_own(step.span) && !words.is_pause(scope, &test.node) {
+                    text += &format!("; at most {}", words.message(scope, limit));
+                }
                 if let Some(other) = as_long_as.as_ref().filter(|it| it.node != test.node) {
                     text += &format!("; stop unless {}", words.about(scope, other));
                 }

@@ -201,15 +201,31 @@ impl Walker<'_> {
             .stand_in(scope, text.clone(), Default::default(), None);
         let mut line = self.line_on(scope, &text, sent.runs_as_root(scope.as_root));
         line.read_from(&operands.file);
-        let target = expand_marks(target);
-        let advice = match operands.is_folder {
-            true => format!(
-                "check: {target} does not exist yet; if it does, use `quorate copy`, which keeps its modes, owners and links"
-            ),
-            false => format!("keep a copy of {target}: a run restores it if a later step on this host fails"),
+        let as_root = sent.runs_as_root(scope.as_root);
+        let item = |content| Item::new(self.step, content);
+        if operands.is_folder {
+            let advice = format!(
+                "check: {} does not exist yet; if it does, use `quorate copy`, which keeps its modes, owners and links",
+                expand_marks(target)
+            );
+            return vec![item(Content::Comment(advice)), item(Content::Command(line))];
+        }
+        // Beside its target, a backup could be read as configuration.
+        let with_backup = |text: String| {
+            let text = format!("b=~/backup$(echo {target} | tr / _) && {text}");
+            item(Content::Command(self.line_on(scope, &text, as_root)))
         };
-        let contents = [Content::Comment(advice), Content::Command(line)];
-        contents.map(|it| Item::new(self.step, it)).into()
+        let restore = with_backup(format!(
+            "if test -e \"$b\"; then cp -p \"$b\" {target}; else rm {target}; fi"
+        ));
+        vec![
+            with_backup(format!(
+                "if test -e {target}; then cp -p {target} \"$b\"; else rm -f \"$b\"; fi"
+            )),
+            item(Content::Command(line)),
+            item(Content::Fallback("if a later step on this host fails".to_owned()))
+                .with_children(vec![restore]),
+        ]
     }
 
     /// The arguments with a placeholder for each measured one, so that what they lead to can be resolved.

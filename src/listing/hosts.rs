@@ -40,7 +40,9 @@ impl<'p> Walker<'p> {
         } else {
             &measured
         };
-        let is_single = known.is_some_and(|it| it.len() == 1 || on.any);
+        // The user's commands may differ from host to host, but any host of a module or of a probe will do.
+        let is_arbitrary = on.any && !(self.is_own(resolved.step.span) && resolved.step.acts());
+        let is_single = known.is_some_and(|it| it.len() == 1 || is_arbitrary);
         let variable = host_variable(self.depth);
         let (mut hosts, mut shared, mut waits) = (NodeSet::default(), Vec::new(), Vec::new());
         let outer = std::mem::take(&mut self.deferred);
@@ -50,7 +52,7 @@ impl<'p> Walker<'p> {
                 continue;
             };
             let Some(host) = inner.node() else { continue };
-            let items = self.host_body(on, inner, body);
+            let items = self.host_body(on, inner, body, !is_single && !on.any);
             let deferred = self.variables.settle(std::mem::take(&mut self.deferred));
             if is_single {
                 self.deferred = outer;
@@ -75,9 +77,9 @@ impl<'p> Walker<'p> {
     }
 
     /// The lines of one host. Those of the next must not depend on them.
-    fn host_body(&mut self, on: &OnStep, scope: &Scope, body: &[Resolved<'p>]) -> Vec<Item> {
+    fn host_body(&mut self, on: &OnStep, scope: &Scope, body: &[Resolved<'p>], has_peers: bool) -> Vec<Item> {
         let checked = std::mem::take(&mut self.checked);
-        let is_watched = !scope.in_outage && !on.watched_commands(self.plan).is_empty();
+        let is_watched = has_peers && !scope.in_outage && !on.watched_commands(self.plan).is_empty();
         let drain = if is_watched { self.plan.drain() } else { &[] };
         let mut leaving = self.words.resolver.resolve(scope.clone(), drain);
         let returning = leaving.split_off(drain.len().min(leaving.len()));
@@ -102,12 +104,21 @@ impl<'p> Walker<'p> {
         }
         let is_free = scope.in_outage || !shared.iter().any(Shared::has_check);
         let is_together = (on.mode == Mode::InParallel && is_free) || !step.acts();
-        if is_known && is_together && fits_lockstep(&shared, &variable) {
+        let has_options = on
+            .options
+            .iter()
+            .any(|it| matches!(it.node, OnOption::AtMost(_) | OnOption::Tolerating(_)));
+        if is_known
+            && is_together
+            && !on.any
+            && !(has_options && step.acts())
+            && fits_lockstep(&shared, &variable)
+        {
             return in_lockstep(shared, &variable);
         }
         let english = self.words.english(scope);
         let mut probes = Vec::new();
-        let mut title = format!("on {hosts}");
+        let mut title = format!("on {}{hosts}", if on.any { "one of " } else { "" });
         if !is_known {
             let about = english
                 .documented("on", step.span)
@@ -122,16 +133,25 @@ impl<'p> Walker<'p> {
                 probes = self.variables.probes_of(find_all(&on.nodes));
             }
         }
-        let is_one = !is_known && (on.any || self.is_one_host(scope, &on.nodes.node));
+        let is_one = on.any || (!is_known && self.is_one_host(scope, &on.nodes.node));
         let mut is_ordered = is_known;
         if !is_one {
-            title += &self.manner(scope, on);
+            title += &self.manner(scope, on, !is_free);
             for option in &on.options {
-                if let OnOption::Last(fact) = &option.node {
-                    title += &format!("; {} goes last", english.name(fact));
-                    let last = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
-                    probes.extend(self.probes(scope, &last));
-                    is_ordered = false;
+                match &option.node {
+                    OnOption::AtMost(count) => {
+                        title += &format!("; at most {} at once", self.words.message(scope, count))
+                    }
+                    OnOption::Tolerating(count) => {
+                        title += &format!("; {} may fail", self.words.message(scope, count))
+                    }
+                    OnOption::AsRoot => {}
+                    OnOption::Last(fact) => {
+                        title += &format!("; {} goes last", english.name(fact));
+                        let last = Spanned::new(Expression::Name(fact.node.clone()), fact.span);
+                        probes.extend(self.probes(scope, &last));
+                        is_ordered = false;
+                    }
                 }
             }
         }
@@ -139,10 +159,12 @@ impl<'p> Walker<'p> {
             Some(first) if is_ordered => {
                 let mut others = hosts.clone();
                 others.remove(first);
-                Content::Local(
-                    format!("{variable}={first}"),
-                    format!("then repeat these lines for {others}"),
-                )
+                let next = if on.any {
+                    "if it is down, use one of"
+                } else {
+                    "then repeat these lines for"
+                };
+                Content::Local(format!("{variable}={first}"), format!("{next} {others}"))
             }
             _ if is_one => Content::Local(format!("read -r {variable}"), "its name".to_owned()),
             _ => Content::Local(
@@ -167,9 +189,9 @@ impl<'p> Walker<'p> {
         }
     }
 
-    fn manner(&self, scope: &Scope, on: &OnStep) -> String {
+    fn manner(&self, scope: &Scope, on: &OnStep, has_checks: bool) -> String {
         match &on.mode {
-            Mode::InParallel if scope.in_outage => ", at the same time".to_owned(),
+            Mode::InParallel if !has_checks => ", at the same time".to_owned(),
             Mode::InParallel => ", at the same time as far as the checks allow".to_owned(),
             Mode::InBatches(sizes) => {
                 let sizes = Vec::from_iter(sizes.iter().map(|it| self.words.message(scope, it)));

@@ -36,8 +36,8 @@ struct Page<'h> {
     lines: Vec<String>,
     /// How often each probe is needed.
     counts: HashMap<String, usize>,
-    /// The probes that are written out above, with their labels.
-    shown: HashMap<String, usize>,
+    /// The probes that are written out above, with their labels, and whether that line is commented out.
+    shown: HashMap<String, (usize, bool)>,
     /// The first loop for each command of a probe.
     loops: HashMap<String, String>,
 }
@@ -71,15 +71,16 @@ impl Page<'_> {
     }
 
     /// The probes of an item that are new, and the references to the others.
-    fn split_probes(&mut self, item: &Item) -> (Vec<String>, String) {
+    fn split_probes(&mut self, item: &Item, is_disarmed: bool) -> (Vec<String>, String) {
         let (mut new, mut references) = (Vec::new(), String::new());
         for probe in self.probes_of(item) {
-            if let Some(label) = self.shown.get(&probe) {
+            let shown = self.shown.get(&probe).copied();
+            if let Some((label, _)) = shown.filter(|it| is_disarmed || !it.1) {
                 references += &format!(" [{label}]");
             } else if self.counts[&probe] > 1 {
-                let label = self.shown.len() + 1;
+                let label = shown.map_or(self.shown.len() + 1, |it| it.0);
                 new.push(format!("{probe}  # [{label}]"));
-                self.shown.insert(probe, label);
+                self.shown.insert(probe, (label, is_disarmed));
             } else {
                 new.push(probe);
             }
@@ -92,7 +93,7 @@ impl Page<'_> {
         while let Some(item) = items.first() {
             let (folded, count) = fold(items).map_or((None, 1), |(line, count)| (Some(line), count));
             items = &items[count..];
-            let (probes, references) = self.split_probes(item);
+            let (probes, references) = self.split_probes(item, margin.contains('#'));
             match &item.content {
                 Content::Comment(text) | Content::Check(text) => {
                     self.comment(margin, &format!("{text}{references}"));
@@ -133,13 +134,13 @@ impl Page<'_> {
     }
 }
 
-/// The first commands as one loop, if they differ in a single word, and how many they are.
+/// The first commands as one loop, if they are of one statement and differ in a single word, and how many they are.
 fn fold(items: &[Item]) -> Option<(Line, usize)> {
     let Content::Command(first) = &items.first()?.content else {
         return None;
     };
     let commands = items.iter().map_while(|it| match &it.content {
-        Content::Command(line) if line.target == first.target => line.as_words(),
+        Content::Command(line) if line.target == first.target && it.step == items[0].step => line.as_words(),
         _ => None,
     });
     let (text, count) = fold_commands(&Vec::from_iter(commands))?;

@@ -44,7 +44,7 @@ pub(super) fn quote_program(command: &str) -> String {
         .enumerate()
         .filter(|(_, piece)| !piece.is_empty());
     let pieces = pieces.map(|(at, piece)| match (at % 2, piece.strip_prefix(QUOTED)) {
-        (0, _) => quote_readably(piece),
+        (0, _) => quote_readably(piece, command),
         (_, Some(words)) => mark_text(words),
         (_, None) => mark(piece),
     });
@@ -228,11 +228,20 @@ impl<'h> Logins<'h> {
     }
 }
 
-fn quote_readably(text: &str) -> String {
-    match text.contains('\'') && !text.contains(['"', '$', '`', '\\', '!']) {
-        true => format!("\"{text}\""),
-        false => quote(text).into_owned(),
+/// Escapes are hard to read where the variables of a command break its quotes up.
+fn quote_readably(text: &str, command: &str) -> String {
+    let single = quote(text);
+    let mut double = String::from('"');
+    for letter in text.chars() {
+        double.extend("\"$`\\".contains(letter).then_some('\\'));
+        double.push(letter);
     }
+    // An interactive shell reads a `!` between double quotes.
+    let is_readable = !command.contains(MARK) || double.len() == text.len() + 1;
+    if double.len() + 1 < single.len() && is_readable && !text.contains('!') {
+        return double + "\"";
+    }
+    single.into_owned()
 }
 
 fn under_sudo(command: &str) -> String {
@@ -274,7 +283,7 @@ fn quote_for(login: &str, command: &str) -> String {
         .filter(|(_, piece)| !piece.is_empty());
     let pieces = pieces.map(|(at, piece)| match at % 2 {
         1 => expand(piece),
-        _ => quote_readably(piece),
+        _ => quote_readably(piece, command),
     });
     pieces.collect()
 }

@@ -12,7 +12,7 @@ use crate::plan::resolve::{Part, Resolved, Role, Scope};
 use crate::plan::{NodeLimit, Plan, Step, StepId, StepKind, steps_within};
 use crate::preview::PreviewBuilder;
 use crate::run::SessionState;
-use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Statement, find_all};
+use crate::syntax::{Arguments, Expression, ServiceAction, ServiceCall, SimpleWord, Statement, find_all};
 use crate::value::Type;
 
 pub(super) struct Walker<'p> {
@@ -146,6 +146,9 @@ impl<'p> Walker<'p> {
             }
             StepKind::Simple(_, value) => self.show(scope, step, value),
             StepKind::Value(value) => self.show(scope, step, value),
+            StepKind::Service(call) if parts.is_empty() && self.is_own(step.span) => {
+                self.unused_services(scope, call)
+            }
             _ => Vec::new(),
         };
         items.extend(self.parts(resolved, parts));
@@ -232,9 +235,7 @@ impl<'p> Walker<'p> {
                 self.titled("if any of this fails, continue after it", body)
             }
             // Any failure stops the person anyway.
-            (StepKind::Try(_, otherwise), _) if matches!(&otherwise[..], [only] if is_fail(only)) => {
-                self.steps(body)
-            }
+            (StepKind::Try(_, otherwise), _) if only_fails(otherwise) => self.steps(body),
             (StepKind::Try(..), _) => self.titled("try", body),
             (StepKind::Retry { times, .. }, _) => self.titled(
                 &format!("up to {} times, until all of it succeeds", text(times)),
@@ -243,6 +244,27 @@ impl<'p> Walker<'p> {
             (StepKind::Within(limit, _), _) => self.titled(&format!("within {}", text(limit)), body),
             _ => self.steps(body),
         }
+    }
+
+    /// A group with a wrong name would otherwise leave no trace.
+    fn unused_services(&mut self, scope: &Scope, call: &ServiceCall) -> Vec<Item> {
+        let mut items = Vec::new();
+        for name in &call.arguments.positional {
+            let name = self.words.message(scope, name);
+            if let Some(service) = self.plan.program.service(&scope.frame.module, &name)
+                && self
+                    .plan
+                    .inventory
+                    .group(&service.group)
+                    .is_none_or(|it| it.is_empty())
+            {
+                let (action, group) = (call.action.node.word(), &service.group);
+                items.push(self.comment(&format!(
+                    "`{action} {name}` does nothing, because {group} has no hosts"
+                )));
+            }
+        }
+        items
     }
 
     /// The instances of a service that a run measures, such as the number of an OSD.
@@ -553,8 +575,9 @@ fn is_output(value: &Spanned<Expression>) -> bool {
     matches!(&body[..], [only] if matches!(only.node, Statement::Command(_)))
 }
 
-fn is_fail(step: &Step) -> bool {
-    matches!(step.kind, StepKind::Simple(SimpleWord::Fail, _))
+fn only_fails(steps: &[Step]) -> bool {
+    let first = steps.iter().find(|it| !it.is_note());
+    first.is_some_and(|it| matches!(it.kind, StepKind::Simple(SimpleWord::Fail, _)))
 }
 
 fn ending(scope: &Scope, step: &Step) -> Option<String> {

@@ -44,10 +44,11 @@ impl Project {
         };
         // A script that can run on the storage cluster has always run there.
         let other = Shipped::cluster_for(text).filter(|_| is_rereadable(path));
-        let example = match other.filter(|_| find_shipped(path).is_some() || !fits(&project)) {
+        let mut example = match other.filter(|_| find_shipped(path).is_some() || !fits(&project)) {
             Some(other) => Project::new(&InventoryChoice::Simulated(Some(other.name.into())))?,
             None => project,
         };
+        example.unfit_inventory = find_inventory();
         match own {
             // What is wrong with it is best told in the user's own names.
             Some(own) if !fits(&example) => own,

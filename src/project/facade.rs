@@ -41,6 +41,8 @@ pub struct Project {
     main: u32,
     /// Its name, and the folder of its modules.
     main_file: (String, PathBuf),
+    /// The user's inventory, if an example cluster is simulated because the script does not fit that.
+    pub(crate) unfit_inventory: Option<PathBuf>,
 }
 
 impl Project {
@@ -70,6 +72,7 @@ impl Project {
             reading: Reading::default(),
             main: 0,
             main_file: Default::default(),
+            unfit_inventory: None,
         }
     }
 
@@ -170,6 +173,7 @@ impl Project {
             reading: Reading::default(),
             main: 0,
             main_file: Default::default(),
+            unfit_inventory: None,
         }
     }
 

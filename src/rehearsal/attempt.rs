@@ -158,18 +158,19 @@ impl BaselineResult {
 
     /// An act that was done more often than in the baseline run before its point `joined_at`.
     fn find_repeated<'d>(&self, done: &'d [Done], joined_at: usize) -> Option<&'d Act> {
-        let mut allowed: HashMap<&Act, isize> = HashMap::default();
-        for (act, _) in self.done.iter().filter(|(_, point)| *point < joined_at) {
-            *allowed.entry(act).or_default() += 1;
+        // A step is the same an hour later, even if its command has the time in it.
+        let mut allowed: HashMap<_, isize> = HashMap::default();
+        for (act, point) in &self.done {
+            // A `retry` asks for its repetitions. A start is only sent to a service that is down at that moment.
+            let is_start = act.service.as_ref().is_some_and(|(_, action)| action == "start");
+            if *point < joined_at || !(act.path.is_retried() || is_start) {
+                *allowed.entry((&act.path, &act.node)).or_default() += isize::from(*point < joined_at);
+            }
         }
         let acts = done.iter().map(|(act, _)| &**act);
         acts.filter(|act| !crate::transport::StepPath::is_repair(act.path.as_str()))
             .find(|act| {
-                // A `retry` asks for its repetitions. A start is only sent to a service that is down at that moment.
-                let is_start = act.service.as_ref().is_some_and(|(_, action)| action == "start");
-                let left = allowed
-                    .entry(act)
-                    .or_insert(isize::from(act.path.is_retried() || is_start));
+                let left = allowed.entry((&act.path, &act.node)).or_insert(1);
                 *left -= 1;
                 *left < 0
             })
@@ -367,6 +368,9 @@ fn resume(
     baseline_result: &BaselineResult,
 ) -> Option<Broken> {
     let wrong = |why: String| Some(broken_promise(injector, Promise::Resume, why));
+    // `quorate resume` refuses a run that has been rolled back.
+    let cleanups = pages.borrow().last_cleanups();
+    let is_rolled_back = cleanups.iter().any(|it| it.keyword() != "finally");
     injector.heal(PAUSE);
     let mut walked = None;
     for _ in 0..MOST_RESUMES {
@@ -380,7 +384,16 @@ fn resume(
                 .begin_anew(|path| path.parts().any(is_host_verb));
         }
         let last = walk(scene, scene.1.step_cache(), injector, pages, listener.clone());
-        let is_open = matches!(&last, AttemptEnd::ResumeBlocked(RunOutcome::StillUnknown(_)));
+        let is_open = match &last {
+            AttemptEnd::ResumeBlocked(RunOutcome::Diverged(_)) if is_rolled_back => return None,
+            // The cause of a cleanup is gone, so its block starts over, as in a real resume.
+            AttemptEnd::ResumeBlocked(RunOutcome::Diverged(_)) => {
+                let mut pages = pages.borrow_mut();
+                cleanups.iter().for_each(|it| pages.forget(it));
+                pages.begin_anew(|_| true) || !cleanups.is_empty()
+            }
+            other => matches!(other, AttemptEnd::ResumeBlocked(RunOutcome::StillUnknown(_))),
+        };
         walked = Some(last);
         if !is_open {
             break;

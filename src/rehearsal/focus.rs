@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::attempt::{Attempt, Scene};
 use super::fault_plan::{Crossing, FaultKind, Point};
+use crate::guard::Budget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::simulator::SimulatedCluster;
 
@@ -96,10 +97,16 @@ fn find_turns(baseline: &Attempt) -> Turns<'_> {
     turns
 }
 
-/// The hosts with the same groups, rack, state and steps, each kind in the order of its turns.
+/// The hosts with the same groups, failure domains, state and steps, each kind in the order of its turns.
 fn find_kinds(scene: Scene<'_>, cluster: &SimulatedCluster, baseline: &Attempt) -> Vec<Vec<NodeName>> {
     let (inventory, state, led) = (&scene.plan.inventory, cluster.inspect(), cluster.led_services());
     let mut turns = find_turns(baseline);
+    let mut domains = BTreeSet::from(["rack"]);
+    for service in scene.plan.program.guarded_services() {
+        if let Some(Budget::Domains(_, variable)) = service.budget.as_ref().map(|it| &it.node) {
+            domains.insert(variable);
+        }
+    }
     let mut kinds: Vec<(_, Vec<NodeName>)> = Vec::new();
     for host in changes(baseline).filter_map(owner_of) {
         let Some(steps) = turns.remove(&host) else {
@@ -110,7 +117,7 @@ fn find_kinds(scene: Scene<'_>, cluster: &SimulatedCluster, baseline: &Attempt) 
             led.iter().any(|it| it.0 == host.as_str()) || state.master.as_deref() == Some(host.as_str());
         let kind = (
             groups,
-            inventory.variable(&host, "rack"),
+            Vec::from_iter(domains.iter().map(|it| inventory.variable(&host, it))),
             state.nodes.get(host.as_str()),
             leads,
             steps,

@@ -70,6 +70,8 @@ pub(super) struct Act {
     pub preview: Option<CommandLine>,
     /// What the host has observed, once a complete reply has come.
     pub observation: Cell<Option<Observation>>,
+    /// Whether any reply has come.
+    pub has_reply: Cell<bool>,
     pub host_changes: Cell<Option<HostChanges>>,
 }
 
@@ -89,6 +91,7 @@ impl Act {
             settles: CompletionCheck::Nobody,
             preview: None,
             observation: Cell::default(),
+            has_reply: Cell::default(),
             host_changes: Cell::default(),
         }
     }
@@ -363,6 +366,7 @@ impl Executor<'_> {
             let settlement = self.settler().settle(context, act, may_run).await;
             replied = self.io.transport.settle(&request, &settlement).await;
         }
+        act.has_reply.set(replied.is_ok());
         let is_assumed = replied.as_mut().is_ok_and(Outcome::take_assumed) && self.is_simulation();
         if is_assumed {
             context.note_assumed(context.node());
@@ -393,7 +397,11 @@ impl Executor<'_> {
             Some(file) => file.metadata().is_ok_and(|it| it.is_file() && it.len() == 0),
             None => context.is_kept && output.is_empty(),
         };
-        if keeps_nothing && status.is_some_and(|it| act.ok.contains(&it.into())) && act.command.is_own {
+        if keeps_nothing
+            && !is_assumed
+            && status.is_some_and(|it| act.ok.contains(&it.into()))
+            && act.command.is_own
+        {
             self.note_unread_errors(context, &errors);
         }
         let has_left = matches!(

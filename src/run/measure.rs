@@ -320,6 +320,10 @@ impl Executor<'_> {
             Ok(mut outcome) => {
                 if outcome.take_assumed() {
                     context.note_assumed(ask.node.as_ref());
+                    // They are the simulation's own remarks.
+                    if outcome.status == 0 {
+                        outcome.errors.clear();
+                    }
                 }
                 let outcome = outcome.without(&request.secrets);
                 self.resume.note_changed_reply(&request, &outcome);

@@ -8,6 +8,7 @@ use super::act::Act;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::evaluate::describe;
+use crate::inventory::forget_node;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::Observation;
 use crate::messages;
@@ -42,9 +43,10 @@ impl Executor<'_> {
         let statement = context.path.without_nodes();
         let has_canary = context.is_concurrent && call.wants_canary();
         let text = describe(&call.command.node);
+        let sent = forget_node(act.command.as_str(), node);
         let is_disruptive = |one: &ServiceTarget| {
             let (state, key) = (self.state.borrow(), (text.clone(), one.key()));
-            state.disruptive.contains(&key) || state.unseen.get(&key) == Some(&true)
+            state.disruptive.contains(&key) || state.unanswered.contains_key(&key)
         };
         let needs_turn = |one: &ServiceTarget| {
             is_disruptive(one)
@@ -74,7 +76,11 @@ impl Executor<'_> {
                 drop(unconstrained(effects.starting.write()).await);
                 turn = Some(own_turn);
             }
-            guarded.extend(running.iter().filter(|it| is_disruptive(it)).cloned());
+            for one in running.iter().filter(|it| is_disruptive(it)) {
+                if !Box::pin(self.has_proved_harmless(&checks, (&text, &sent), one)).await? {
+                    guarded.push(one.clone());
+                }
+            }
             if !guarded.is_empty() {
                 self.gate().guard_before_command(&checks, node, &guarded).await?;
             }
@@ -89,15 +95,18 @@ impl Executor<'_> {
             let (key, is_it) = (one.key(), |other: &ServiceTarget| other.is_same_service(one));
             let has_ended = observation.as_ref().is_some_and(|it| it.ended.contains(&key));
             let command = (text.clone(), key.clone());
-            if has_ended {
+            let is_launched = observation.as_ref().is_some_and(|it| it.launched.contains(&key));
+            // A command whose effect nobody saw may have done anything.
+            if observation.is_none() && !act.has_reply.get() {
+                let mut state = self.state.borrow_mut();
+                let hosts = Rc::make_mut(&mut state.unanswered).entry(command).or_default();
+                hosts.insert(node.clone());
+            } else if has_ended || observation.is_none() {
                 Rc::make_mut(&mut self.state.borrow_mut().disruptive).insert(command);
-            } else if observation.is_none() {
-                // It may have done anything, unless another host has shown what it does.
-                Rc::make_mut(&mut self.state.borrow_mut().unseen)
-                    .entry(command)
-                    .or_insert(true);
             } else if outcome.is_ok() {
-                Rc::make_mut(&mut self.state.borrow_mut().unseen).insert(command, false);
+                if !is_launched {
+                    Rc::make_mut(&mut self.state.borrow_mut().left_alone).insert((sent.clone(), key.clone()));
+                }
                 if running.iter().any(is_it) {
                     effects
                         .harmless
@@ -105,7 +114,6 @@ impl Executor<'_> {
                         .insert((statement.clone(), key.clone()));
                 }
             }
-            let is_launched = observation.as_ref().is_some_and(|it| it.launched.contains(&key));
             if is_launched {
                 self.reconciler().expect_running(one, node);
             }
@@ -149,6 +157,32 @@ impl Executor<'_> {
         }
         drop((turn, starting));
         Ok(value)
+    }
+
+    /// Whether a command is only suspected because a reply was lost, has left the service alone on another host, and
+    /// has cost no member. Its guards would refuse a leader, which an unbroken run would have reached.
+    async fn has_proved_harmless(
+        &self,
+        context: &ExecutionContext,
+        (written, sent): (&str, &str),
+        service: &ServiceTarget,
+    ) -> Result<bool, Interrupt> {
+        let hosts = {
+            let (state, key) = (self.state.borrow(), (written.to_owned(), service.key()));
+            if state.disruptive.contains(&key)
+                || !state.left_alone.contains(&(sent.to_owned(), service.key()))
+            {
+                return Ok(false);
+            }
+            state.unanswered.get(&key).cloned().unwrap_or_default()
+        };
+        for host in hosts.iter() {
+            if self.services().status(context, host, service).await? != Some(true) {
+                return Ok(false);
+            }
+        }
+        let counted = self.gate().count_members(context, service).await?;
+        Ok(counted.down.is_empty() && counted.blind.is_none())
     }
 
     /// A node that has waited for its turn has not started, so Ctrl-C or a failed canary ends its block.

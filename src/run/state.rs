@@ -22,8 +22,10 @@ use crate::value::{CommandLine, Secret, Value};
 pub(super) struct State {
     /// Commands, as they are written, that have taken a service down, each with the key of that service.
     pub disruptive: Rc<BTreeSet<(String, String)>>,
-    /// The same for commands that have only run unseen, as before an interruption: `true` until one is seen.
-    pub unseen: Rc<BTreeMap<(String, String), bool>>,
+    /// The same for commands whose reply was lost, as in an interruption, each with those hosts.
+    pub unanswered: Rc<BTreeMap<(String, String), NodeSet>>,
+    /// Commands, as they were sent, that have left a service alone on some host.
+    pub left_alone: Rc<BTreeSet<(String, String)>>,
     /// Who is in which group now.
     pub groups: Rc<Groups>,
     pub gate: GateState,

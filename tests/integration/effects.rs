@@ -2,8 +2,9 @@
 
 use quorate::{InventoryChoice, Project};
 
+use crate::local_host::{Host, Way, told};
 use crate::pty::{Terminal, local_inventory};
-use crate::support::{data, program, root};
+use crate::support::{PROGRAM, data, program, root};
 
 fn findings(cluster: &str, name: &str, text: &str) -> String {
     let mut project =
@@ -209,4 +210,92 @@ fn risky_command_asks_at_a_terminal() {
             "{screen}"
         );
     }
+}
+
+/// A store on the nodes a, b and c of this machine, whose states are in the file `status`.
+fn local_store(states: &str, declarations: &str) -> Host {
+    let host = Host::new("dash", Way::Run);
+    let status = host.file("status");
+    host.write("status", &format!("NODE STATE\n{states}"));
+    let module = format!(
+        r#"module kv
+use base
+group web "hosts"
+fact replicas: table(node: node, state: string) < on any web < probe "cat {}" > | columns >
+guard synced(host: node) < check some of replicas have node is $host and state is "running" >
+service kvstored <
+  on web
+  members are (replicas | get node)
+  up when state is not "stopped"
+  command "echo $action >>{}"
+  may lose 1 node
+  before stop < require synced $node >
+>
+{declarations}"#,
+        status.display(),
+        host.file("actions").display()
+    );
+    host.write("kv.runbook", &module);
+    host
+}
+
+/// The command does nothing on a. On b it has an effect that nobody sees. The guard of c would refuse.
+#[test]
+fn unseen_command_is_guarded_unless_it_has_proved_harmless() {
+    let stop = "sed -i 's/b running/b stopped/' status";
+    let flood = "head -c 1500000 /dev/zero | tr '\\0' x | fold >&2";
+    let kill = "kill -9 $(cat pid)";
+    for (effect, hiding, code) in [(stop, flood, 4), (":", flood, 4), (stop, kill, 4), (":", kill, 0)] {
+        let host = local_store("a running\nb running\nc leading\n", "");
+        let folder = host.file("");
+        let script = format!(
+            "cd {}; echo $1 >>saved; [ $1 != b ] || {{ {effect}; {hiding}; }}",
+            folder.display()
+        );
+        host.write("job.sh", &script);
+        let script = host.file("job.sh");
+        host.write(
+            "it.runbook",
+            &format!(
+                "use kv\non web serially < run \"sh {} $node\" >",
+                script.display()
+            ),
+        );
+        let start = format!("echo $$ >pid; exec {PROGRAM} run it --yes");
+        let mut ran = host.finish(std::process::Command::new("sh"), &["-c", &start]);
+        if hiding == kill {
+            host.finish(program(), &["resume", "--mark", "done", "2", "b", "it ran"]);
+            ran = host.finish(program(), &["resume", "--yes"]);
+        }
+        let reached = if code == 0 { "a\nb\nc\n" } else { "a\nb\n" };
+        let found = (ran.status.code(), host.take("saved"));
+        assert_eq!(
+            found,
+            (Some(code), Some(reached.to_owned())),
+            "{effect}; {hiding}\n{}",
+            told(&ran)
+        );
+    }
+}
+
+#[test]
+fn leader_waits_for_its_turn_even_if_it_takes_two_probes_to_name_it() {
+    let leader = r#"fact kv_leader: node <
+  let id = on any web < probe "echo a" >
+  on any web < probe "echo $id | cat" >
+>
+guard upgrade-in-order < check 1 is 1 >"#;
+    let host = local_store("a running\nb lagging\nc lagging\n", leader);
+    host.write(
+        "it.runbook",
+        "use kv\non web as budgets allow < restart kvstored >",
+    );
+    let ran = host.finish(program(), &["run", "it", "--yes"]);
+    let has_restarted = host.take("actions").is_some_and(|it| it.contains("restart"));
+    assert_eq!(
+        (ran.status.code(), has_restarted),
+        (Some(4), false),
+        "{}",
+        told(&ran)
+    );
 }

@@ -175,16 +175,16 @@ fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
 fn patch_night_is_short_and_has_the_usual_commands() {
     let listing = list(&words("patch-nodes --sim=shop"), "");
     assert!(listing.lines().count() <= 100, "{listing}");
-    let typed = type_in(&listing, "web1,db1");
+    let typed = type_in(&listing, "db1,web1");
     let mut commands = typed.0.iter();
     for (host, command) in [
+        ("db1", "patronictl switchover"),
+        ("db1", "apt-get upgrade"),
         ("lb1", "state drain"),
         ("lb2", "state drain"),
         ("web1", "apt-get upgrade"),
         ("web1", "reboot"),
         ("lb1", "state ready"),
-        ("db1", "patronictl switchover"),
-        ("db1", "apt-get upgrade"),
     ] {
         let is_next = commands.any(|it| it.0 == host && it.1.contains(command));
         assert!(is_next, "no `{command}` on {host}:\n{listing}");
@@ -235,11 +235,11 @@ fn a_listing_is_short_and_follows_the_article() {
         .iter()
         .chain(clients.iter().rev())
         .map(|it| format!("service {it} start"));
-    let typed = type_in(&listing, "node1");
+    let typed = type_in(&listing.replace("#   ", "# "), "node1");
     let mut changes = typed.on("node1");
     changes.retain(|it| it.ends_with(" stop") || it.ends_with(" start"));
     assert_eq!(changes, Vec::from_iter(stops.chain(starts)), "{listing}");
-    for check in ["pstorage -c pcs1 stat", "fuser"] {
+    for check in ["pstorage -q -c pcs1 stat", "fuser"] {
         assert!(typed.0.iter().any(|it| it.1.contains(check)), "{listing}");
     }
 }
@@ -289,7 +289,7 @@ fn real_hosts_get_their_own_commands_and_no_simulated_values() {
     let stand_in = "ssh() { echo \"$1: $(shift; sudo() { [ $1 != -n ] || { eval \"$4\"; return; }; echo \"sudo $*\"; }; alias my-tool='sudo my-tool'; eval \"$*\")\" | tr ' ' _; }\n";
     let output = feed(&mut Command::new("dash"), &format!("{stand_in}{script}\n"));
     let sent = String::from_utf8_lossy(&output.stdout);
-    let wanted = "a1:_sudo_my-tool_use_a1:_sudo_my-tool_token_a_b\na1:_sudo_service_etcd-member_start\na3:_sudo_my-tool_mark_a3\n";
+    let wanted = "a1:_sudo_my-tool_state\na1:_sudo_my-tool_use_a1:_sudo_my-tool_token_a_b\na1:_sudo_service_etcd-member_start\na3:_sudo_my-tool_mark_a3\n";
     assert_eq!(sent, wanted, "{listing}");
 }
 
@@ -349,6 +349,26 @@ fn typed_listing_does_what_the_runbook_says() {
             &["-c", &format!("exec </dev/null\n{typed}")],
         );
         assert_eq!(host.take("saved").as_deref(), Some(saved), "{typed}");
+    }
+}
+
+#[test]
+fn typed_listing_can_restore_what_a_copy_has_replaced() {
+    for old in [Some("old"), None] {
+        let host = Host::new("dash", Way::Run);
+        host.write("new", "new");
+        old.inspect(|it| host.write("saved", it));
+        let target = host.file("saved");
+        let listing = list_for(
+            &host,
+            &format!(r#"on a < copy "new" to "{}"; run "true" >"#, target.display()),
+        );
+        let typed = Vec::from_iter(listing.lines().skip(2)).join("\n");
+        let armed = typed.replace("#   ", "");
+        host.finish(Command::new("bash"), &["-c", &format!("HOME=$PWD\n{armed}")]);
+        assert_eq!(host.take("saved").as_deref(), old, "{armed}");
+        host.finish(Command::new("bash"), &["-c", &format!("HOME=$PWD\n{typed}")]);
+        assert_eq!(host.take("saved").as_deref(), Some("new"), "{typed}");
     }
 }
 

@@ -125,3 +125,34 @@ fn steps_that_ran_count_as_reached() {
         assert_eq!(code, Some(0), "{runbook}\n{said}");
     }
 }
+
+/// A model has written these safe runbooks, knowing only the README and the core page.
+#[test]
+fn first_runbooks_of_a_user_are_listed_and_rehearse_clean() {
+    let folders = std::fs::read_dir(root().join("tests/data/first_runbooks")).expect("it is there");
+    for folder in folders.map(|entry| entry.expect("it can be read").path()) {
+        let mut commands = vec!["expand --plain job", "run job --sim --yes"];
+        commands.extend(is_sampled(format!("{:?}", folder.file_name())).then_some("rehearse job --sim"));
+        for command in commands {
+            let output = program().current_dir(&folder).args(command.split(' ')).finish();
+            let said = crate::local_host::told(&output);
+            assert!(
+                output.status.success(),
+                "{command} in {}\n{said}",
+                folder.display()
+            );
+        }
+    }
+}
+
+#[test]
+fn start_waits_only_for_the_services_that_it_has_started() {
+    let runbook = "on db2 < stop patroni redis-server; start patroni redis-server >";
+    let (code, said) = in_folder("", runbook, "run job --sim=shop --yes");
+    let lines = said.lines().skip_while(|it| !it.contains("start patroni"));
+    let first = lines.skip(1).find(|it| it.contains("redis-server"));
+    assert!(
+        code == Some(0) && first.is_some_and(|it| it.contains("start redis-server")),
+        "{said}"
+    );
+}

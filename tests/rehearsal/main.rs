@@ -213,7 +213,7 @@ fn compare_sizes() -> Result<(), String> {
                 Found::Problems(told) => return Err(told),
                 Found::Rehearsed(rehearsal) => rehearsal,
             };
-            let promises = Vec::from_iter(rehearsal.findings.iter().map(|it| (it.at, it.promise)));
+            let promises = Vec::from_iter(rehearsal.findings.iter().map(|it| (it.at, it.promise.clone())));
             results.push((promises, rehearsal.coverage.runs));
         }
         let [(few, few_runs), (many, many_runs)] = &results[..] else {

@@ -2,6 +2,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use super::{Detail, LiveReport};
+use crate::diagnostic::screen::fit_to_screen;
 use crate::journal::NO_STEP;
 use crate::report::gather::{Mark, ReportLine};
 use crate::report::screen::{neutralise_text, write_length};
@@ -49,7 +50,11 @@ impl<W: Write> LiveReport<'_, W> {
         };
         let draw = |text: &str| neutralise_text(text).replace('\n', &format!("\n{margin}"));
         let (words, rows) = (draw(&format!("{words}{said}{}", line.latest)), draw(rows));
-        let mut drawn = format!("{}{column}{mark} {words}{took}{rows}\n", paint.faint(&number));
+        // People copy commands and what hosts print, so only quorate's own words and tables get line breaks.
+        let mut drawn = fit_to_screen(&format!(
+            "{}{column}{mark} {words}{took}{rows}\n",
+            paint.faint(&number)
+        ));
         if let Some(command) = &line.command {
             let command = neutralise_text(command).replace('\n', &format!("\n{margin}  "));
             drawn.push_str(&format!("{margin}{}\n", paint.faint(&format!("$ {command}"))));
@@ -64,7 +69,12 @@ impl<W: Write> LiveReport<'_, W> {
         } else {
             ""
         };
-        drawn.push_str(&draw_output(&line.output, &margin, most, hint, paint));
+        let output = draw_output(&line.output, &margin, most, hint, paint);
         drawn
+            + &if line.mark == Mark::Said {
+                fit_to_screen(&output)
+            } else {
+                output
+            }
     }
 }

@@ -159,11 +159,14 @@ impl<'a, W: Write> LiveReport<'a, W> {
 
     /// Writes lines above what is going on.
     fn print(&mut self, text: &str) {
+        self.print_as_is(&crate::diagnostic::screen::fit_to_screen(text));
+    }
+
+    fn print_as_is(&mut self, text: &str) {
         if self.is_closed || self.is_recalling {
             return;
         }
         self.printed_at = self.now;
-        let text = &crate::diagnostic::screen::fit_to_screen(text);
         let written = match &self.view {
             // Nothing is written into a question.
             Some(view) if view.is_aside() => {
@@ -232,7 +235,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
                 let rest = self.gather.take_all();
                 self.print_gathered(rest);
                 let drawn = self.draw(node.map(ToString::to_string), &line, took);
-                self.print(&drawn);
+                self.print_as_is(&drawn);
             }
         }
     }
@@ -256,7 +259,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             } in alike
             {
                 let drawn = self.draw(Some(nodes.to_string()), &line, took);
-                self.print(&drawn);
+                self.print_as_is(&drawn);
             }
         }
     }

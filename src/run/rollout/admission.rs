@@ -242,8 +242,8 @@ impl Executor<'_> {
                 ..*evaluator
             };
             let mut gate = Forecast::new(self, &evaluator);
-            // Hosts that finish meanwhile change the masks.
-            let situation = FixedState::default().hash_one((node, &away, evaluator.masks));
+            // Hosts that finish meanwhile change the masks, and a leader may only be known in a later round.
+            let situation = FixedState::default().hash_one((node, &away, evaluator.masks, &leaders));
             (gate.away, gate.counted) = (away.clone(), Rc::clone(&counted));
             gate.is_cleared = cleared.borrow().contains(&situation);
             // An override lets a host go past a refusal, but never beside one of its peers.

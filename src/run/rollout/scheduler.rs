@@ -148,7 +148,14 @@ impl Executor<'_> {
             .deferred_nodes(&there, &mut NodeOrder::new(on, skipped), &left, &done)
             .await?;
         queue.candidates.retain(|node| !last.contains(node));
-        let inputs = (context.step, &queue, self.gate().all_replaced());
+        let tokens = Vec::from_iter(fleet.roles.iter().map(|it| self.gate().tokens_of(&it.0)));
+        let inputs = (
+            context.step,
+            &queue,
+            self.gate().all_replaced(),
+            tokens,
+            self.gate().absent().hosts(),
+        );
         let cleared = Cleared::default();
         let choose = self.measured_with_cache(&there, inputs, |evaluator, _| {
             self.choose(evaluator, fleet, (&queue, &cleared))

@@ -123,18 +123,23 @@ fn write_uptime(world: &World, host: usize) -> String {
 }
 
 fn write_date(world: &World, arguments: &[&str]) -> String {
-    let now = CALENDAR + world.now.as_secs();
-    if arguments.contains(&"+%s") {
-        return format!("{now}\n");
+    let seconds = world.now.as_secs();
+    let format = arguments.iter().find_map(|it| it.strip_prefix('+'));
+    let mut text = format!("{}\n", format.unwrap_or("%F %T UTC"));
+    for (field, value) in [
+        ("%F", "%Y-%m-%d".to_owned()),
+        ("%T", "%H:%M:%S".to_owned()),
+        ("%s", (CALENDAR + seconds).to_string()),
+        ("%Y", "2016".to_owned()),
+        ("%m", "01".to_owned()),
+        ("%d", format!("{:02}", 8 + seconds / 86_400)),
+        ("%H", format!("{:02}", seconds / 3_600 % 24)),
+        ("%M", format!("{:02}", seconds / 60 % 60)),
+        ("%S", format!("{:02}", seconds % 60)),
+    ] {
+        text = text.replace(field, &value);
     }
-    let day = world.now.as_secs() % 86_400;
-    let date = 8 + world.now.as_secs() / 86_400;
-    format!(
-        "2016-01-{date:02} {:02}:{:02}:{:02} UTC\n",
-        day / 3_600,
-        day / 60 % 60,
-        day % 60
-    )
+    text
 }
 
 /// Whether a signal lets a process go on: it only asks, or has it read its configuration.

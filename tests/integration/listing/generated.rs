@@ -128,6 +128,7 @@ impl Author {
                 0 => "node2".to_owned(),
                 1 => "node[1-3] in parallel".to_owned(),
                 2 => format!("node[1-3] where (probe \"{probe}\") is \"yes\" serially, or none"),
+                4 => "any node[1-3]".to_owned(),
                 3 => "node[1-4] in batches of 2".to_owned(),
                 _ => "node[1-3] serially".to_owned(),
             };
