@@ -177,7 +177,7 @@ fn compare_shared() -> Result<(), String> {
     Ok(())
 }
 
-/// Three hosts get every fault, and 120 are searched in parts.
+/// Three hosts get every fault, and 300 are searched in parts.
 fn compare_sizes() -> Result<(), String> {
     let service = "service app < on web; command \"systemctl $action app\"; may lose 1 node >";
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
@@ -197,7 +197,7 @@ fn compare_sizes() -> Result<(), String> {
         ),
     ] {
         let mut results = Vec::new();
-        for count in [3, 120] {
+        for count in [3, 300] {
             let (cluster, file) = (folder.path().join("web.toml"), folder.path().join("a.runbook"));
             let text = format!(
                 "# rehearse --sim {}\n{service}\non web serially < {body} >\n",
