@@ -99,8 +99,7 @@ impl Checker<'_, '_> {
                 self.pass_on_order(value);
             }
             Statement::Let { name, value } => {
-                let kind = self.infer_denied(value, self.denied.contains(&name.node));
-                self.note_type(value.span, &kind);
+                let kind = self.infer_named(value, self.denied.contains(&name.node));
                 let words = self.words_of(value);
                 self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
@@ -308,15 +307,8 @@ impl Checker<'_, '_> {
         }
     }
 
-    fn note_type(&mut self, value: Span, kind: &Type) {
-        if !self.is_built_in {
-            self.learned.value_types.insert(value, kind.clone());
-        }
-    }
-
     fn for_loop(&mut self, name: &Spanned<String>, list: &Written, body: &Block, at: Span) {
-        let kind = self.infer(list);
-        self.note_type(list.span, &kind);
+        let kind = self.infer_named(list, false);
         super::item_fields::note_item_fields(self, &kind, list.span, body);
         let words = self.words_of(list);
         if words.as_ref().is_some_and(|words| words.is_empty()) {

@@ -6,7 +6,7 @@ use foldhash::HashMap;
 use super::program::Module;
 use super::visibility::{Candidate, Visibility};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::{is_later_name, release_of_name};
+use crate::library::{is_later_name, is_private_name, release_of_name};
 
 /// All definitions of one kind, found by `module.name`, or by `name` where only one module has it.
 pub(super) struct SymbolTable<T> {
@@ -28,6 +28,12 @@ pub(super) struct Entry<T> {
     /// Whether a standard module got the name after the first release: then it gives way to a user's module.
     pub(super) gives_way: bool,
     pub(super) item: T,
+}
+
+impl<T> Entry<T> {
+    fn is_private(&self) -> bool {
+        self.is_built_in && is_private_name(&self.module, &self.name)
+    }
 }
 
 /// What a name stands for.
@@ -95,6 +101,7 @@ impl<T> SymbolTable<T> {
     fn meant(&self, module: &str, name: &str, places: &[usize]) -> Vec<usize> {
         let visible = places
             .iter()
+            .filter(|index| !self.entries[**index].is_private())
             .filter(|index| !self.hidden.contains(index) || self.visibility.is_shipped(module));
         let candidates = visible.map(|&index| Candidate {
             index,
@@ -118,7 +125,9 @@ impl<T> SymbolTable<T> {
                 several => Found::Several(several.to_vec()),
             };
         }
-        match self.full.get(name) {
+        let is_visible =
+            |index: &&usize| !self.entries[**index].is_private() || self.entries[**index].module == module;
+        match self.full.get(name).filter(is_visible) {
             Some(index) => Found::One(*index),
             None => Found::Nothing,
         }
@@ -135,14 +144,16 @@ impl<T> SymbolTable<T> {
     /// All definitions of this name, whichever module has them.
     pub(super) fn named(&self, name: &str) -> impl Iterator<Item = &Entry<T>> {
         let places = self.short.get(name).into_iter().flatten();
-        places.map(|place| &self.entries[*place])
+        places
+            .map(|place| &self.entries[*place])
+            .filter(|it| !it.is_private())
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &str> {
         let visible = self
             .entries
             .iter()
-            .filter(|it| !self.visibility.suggested.contains(&it.module));
+            .filter(|it| !it.is_private() && !self.visibility.suggested.contains(&it.module));
         visible
             .map(|it| it.name.as_str())
             .collect::<std::collections::BTreeSet<_>>()
@@ -156,6 +167,7 @@ impl<T> SymbolTable<T> {
         for (name, places) in &self.short {
             if let [only] = places[..]
                 && !self.hidden.contains(&only)
+                && !self.entries[only].is_private()
                 && !self.visibility.suggested.contains(&self.entries[only].module)
             {
                 keys.push((name.clone(), only));

@@ -54,7 +54,7 @@ const STACK: usize = 256 << 20;
 
 /// Runs the command line and gives its exit code.
 pub fn run_command_line() -> ExitCode {
-    crate::diagnostic::screen::fit_output_to_terminal();
+    crate::diagnostic::screen::fit_output_to(crate::report::terminal_width);
     let worker = std::thread::Builder::new()
         .stack_size(STACK)
         .spawn(carry_out_command_line);

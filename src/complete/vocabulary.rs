@@ -5,6 +5,7 @@ use crate::check::{ParameterDefinition, Program};
 use crate::diagnostic::nearest;
 use crate::inventory::Inventory;
 use crate::library::FILTERS;
+use crate::library::is_private_name;
 use crate::syntax::KEYWORDS;
 use crate::value::{Column, Type};
 
@@ -79,6 +80,7 @@ impl Vocabulary {
         self.program
             .all_verbs()
             .into_iter()
+            .filter(|verb| !is_private_name(&verb.module, &verb.name))
             .map(|verb| verb.name.as_str())
             .collect()
     }
@@ -88,6 +90,7 @@ impl Vocabulary {
         self.program
             .all_guards()
             .into_iter()
+            .filter(|guard| !is_private_name(&guard.module, &guard.name))
             .map(|guard| guard.name.as_str())
             .collect()
     }
@@ -97,6 +100,7 @@ impl Vocabulary {
         self.program
             .all_facts()
             .into_iter()
+            .filter(|fact| !is_private_name(&fact.module, &fact.name))
             .map(|fact| fact.name.as_str())
             .collect()
     }

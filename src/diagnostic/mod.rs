@@ -14,7 +14,8 @@ pub(crate) mod text;
 #[doc(hidden)]
 pub use crate::renamed::diagnostic::*;
 pub use problems::{Meant, Problem, Problems};
-pub use render::{Style, keep_on_one_row, render_json, render_problem, render_problems};
+pub use render::{Style, render_json, render_problem, render_problems};
+pub use screen::keep_on_one_row;
 pub use source_map::{SourceFile, SourceLocation, SourceMap};
 pub use span::{Span, Spanned};
 pub(crate) use suggest::corrected_line;

@@ -1,11 +1,9 @@
 use miette::{GraphicalReportHandler, GraphicalTheme};
 use textwrap::{WordSeparator, WordSplitter};
 
+use super::screen::{KEPT_BLANK, keep_commands, screen_width};
 use super::text::neutralise_text;
 use super::{Problem, Problems, SourceMap};
-
-/// A blank at which no row is broken.
-pub(super) const KEPT_BLANK: &str = "\u{a0}";
 
 /// How problems are drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +30,7 @@ pub fn render_problem(problem: &Problem, sources: &SourceMap, style: Style) -> S
         Style::Plain => GraphicalTheme::unicode_nocolor(),
     };
     let handler = GraphicalReportHandler::new_themed(theme)
-        .with_width(super::screen::screen_width().map_or(100, |it| it.min(100)))
+        .with_width(screen_width().map_or(100, |it| it.min(100)))
         // Paths and commands are copied from here: they break at blanks alone.
         .with_word_separator(WordSeparator::AsciiSpace)
         .with_word_splitter(WordSplitter::NoHyphenation)
@@ -43,42 +41,6 @@ pub fn render_problem(problem: &Problem, sources: &SourceMap, style: Style) -> S
     // Writing to a String cannot fail.
     let _ = handler.render_report(&mut drawn, &located);
     drawn.replace(KEPT_BLANK, " ")
-}
-
-/// A command line within a text that is drawn: it stays on one row, to be copied from there.
-pub fn keep_on_one_row(command: &str) -> String {
-    command.replace(' ', KEPT_BLANK)
-}
-
-/// A help in which each command stays on one row: what stands between back quotes, and what begins with `quorate`.
-pub(super) fn keep_commands(help: &str) -> String {
-    let parts: Vec<&str> = help.split('`').collect();
-    // A back quote that nothing closes is one of another program.
-    let is_paired = parts.len() % 2 == 1;
-    let keep = |(index, part): (usize, &&str)| match index % 2 == 1 && is_paired {
-        true => keep_on_one_row(part),
-        false => keep_own_commands(part),
-    };
-    let kept: Vec<String> = parts.iter().enumerate().map(keep).collect();
-    kept.join("`")
-}
-
-fn keep_own_commands(text: &str) -> String {
-    let mut kept = String::new();
-    let mut rest = text;
-    while let Some(at) = rest.find("quorate ") {
-        // A command follows a colon, or is a line of its own; anything else is a sentence.
-        let is_command = at == 0 || rest[..at].ends_with([':', '\n']) || rest[..at].ends_with(": ");
-        let length = rest[at..].find([';', '\n', ')']).unwrap_or(rest.len() - at);
-        let (before, command) = (&rest[..at], &rest[at..at + length]);
-        kept.push_str(before);
-        match is_command {
-            true => kept.push_str(&keep_on_one_row(command)),
-            false => kept.push_str(command),
-        }
-        rest = &rest[at + length..];
-    }
-    kept + rest
 }
 
 /// Problems as a JSON array: code, severity, message, help, and each label's place.

@@ -1,29 +1,24 @@
 //! Fits text to the width of the terminal, which would otherwise break it inside words.
 
-use std::io::IsTerminal;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::OnceLock;
 
-use console::{Term, measure_text_width, strip_ansi_codes};
+use console::{measure_text_width, strip_ansi_codes};
 
-use super::render::{KEPT_BLANK, keep_commands};
-
+/// A blank at which no row is broken.
+pub(super) const KEPT_BLANK: &str = "\u{a0}";
 /// In a narrower terminal, wrapped lines are harder to read than broken ones.
 const NARROWEST: usize = 40;
 
-/// A program that uses the library may show its text anywhere.
-static IS_COMMAND_LINE: AtomicBool = AtomicBool::new(false);
+/// Only the command line sets it: a program that uses the library may show its text anywhere.
+static MEASURE_WIDTH: OnceLock<fn() -> Option<usize>> = OnceLock::new();
 
-pub(crate) fn fit_output_to_terminal() {
-    IS_COMMAND_LINE.store(true, Ordering::Relaxed);
+pub(crate) fn fit_output_to(measure_width: fn() -> Option<usize>) {
+    MEASURE_WIDTH.get_or_init(|| measure_width);
 }
 
 /// The columns of the terminal, unless output goes anywhere else.
 pub(crate) fn screen_width() -> Option<usize> {
-    let is_shown = IS_COMMAND_LINE.load(Ordering::Relaxed)
-        && std::io::stdout().is_terminal()
-        && std::io::stderr().is_terminal();
-    let (_, columns) = is_shown.then(|| Term::stdout().size_checked())??;
-    Some(usize::from(columns)).filter(|it| *it >= NARROWEST)
+    MEASURE_WIDTH.get()?().filter(|it| *it >= NARROWEST)
 }
 
 pub(crate) fn fit_to_screen(text: &str) -> String {
@@ -74,6 +69,42 @@ fn wrap_line(line: &str, width: usize) -> String {
         }
     }
     wrapped.trim_end_matches(' ').replace(KEPT_BLANK, " ")
+}
+
+/// A command line within a text that is drawn: it stays on one row, to be copied from there.
+pub fn keep_on_one_row(command: &str) -> String {
+    command.replace(' ', KEPT_BLANK)
+}
+
+/// A help in which each command stays on one row: what stands between back quotes, and what begins with `quorate`.
+pub(super) fn keep_commands(help: &str) -> String {
+    let parts: Vec<&str> = help.split('`').collect();
+    // A back quote that nothing closes is one of another program.
+    let is_paired = parts.len() % 2 == 1;
+    let keep = |(index, part): (usize, &&str)| match index % 2 == 1 && is_paired {
+        true => keep_on_one_row(part),
+        false => keep_own_commands(part),
+    };
+    let kept: Vec<String> = parts.iter().enumerate().map(keep).collect();
+    kept.join("`")
+}
+
+fn keep_own_commands(text: &str) -> String {
+    let mut kept = String::new();
+    let mut rest = text;
+    while let Some(at) = rest.find("quorate ") {
+        // A command follows a colon, or is a line of its own; anything else is a sentence.
+        let is_command = at == 0 || rest[..at].ends_with([':', '\n']) || rest[..at].ends_with(": ");
+        let length = rest[at..].find([';', '\n', ')']).unwrap_or(rest.len() - at);
+        let (before, command) = (&rest[..at], &rest[at..at + length]);
+        kept.push_str(before);
+        match is_command {
+            true => kept.push_str(&keep_on_one_row(command)),
+            false => kept.push_str(command),
+        }
+        rest = &rest[at + length..];
+    }
+    kept + rest
 }
 
 #[cfg(test)]

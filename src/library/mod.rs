@@ -56,7 +56,7 @@ pub(crate) use observer::{
 };
 pub use pattern::{read_regex, write_extended};
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
-pub(crate) use stdlib::{RELEASES, modules_declaring, release_of_name};
+pub(crate) use stdlib::{RELEASES, is_private_name, modules_declaring, release_of_name};
 pub use stdlib::{is_later_module, is_later_name, stdlib, stdlib_names};
 pub(crate) use unit::{SERVER_UNIT_PROGRAM, SURVEY_PROGRAM, UNIT_PROGRAM, UnitState};
 

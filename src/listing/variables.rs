@@ -249,7 +249,7 @@ impl Variables {
             uses.iter()
                 .map(|it| match it.0.strip_prefix(&format!("{name}_")) {
                     Some(field) => read(it, &format!("its {field}")),
-                    None if about.is_empty() => read(it, "the next one"),
+                    None if about.is_empty() => read(it, "its next item"),
                     None => read(it, "all of it"),
                 }),
         );

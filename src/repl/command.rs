@@ -225,7 +225,8 @@ impl Conversation {
     fn list_facts(&self) -> Result<(), String> {
         let program = &self.session.empty_plan().program;
         let mut text = String::new();
-        for fact in program.all_facts() {
+        let facts = program.all_facts().into_iter();
+        for fact in facts.filter(|it| !crate::library::is_private_name(&it.module, &it.name)) {
             let parameters: Vec<String> = fact
                 .parameters
                 .iter()

@@ -53,3 +53,10 @@ pub(crate) use show::{escape_markdown, write_fenced};
 pub use summary::describe_ledger;
 pub(crate) use transfer::{Direction, TransferReport};
 pub use view::LiveView;
+
+/// The columns of the terminal, if all output goes there.
+pub(crate) fn terminal_width() -> Option<usize> {
+    let (output, errors) = (console::Term::stdout(), console::Term::stderr());
+    let (_, columns) = (output.is_term() && errors.is_term()).then(|| output.size_checked())??;
+    Some(columns.into())
+}

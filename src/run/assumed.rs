@@ -14,10 +14,18 @@ use crate::plan::{Step, StepKind, describe_step};
 use crate::syntax::{Arguments, ArithmeticOperator, NodeExpression, Tree, Variable, Written, find_all};
 use crate::value::{Column, Row, Table, Type, Value, Version};
 
-impl Executor<'_> {
+pub(super) struct Assumptions<'a, 'w>(&'a Executor<'w>);
+
+impl<'w> Executor<'w> {
+    pub(super) fn assumptions(&self) -> Assumptions<'_, 'w> {
+        Assumptions(self)
+    }
+}
+
+impl Assumptions<'_, '_> {
     /// The smallest group of a host, which probably has the others of its system.
     fn peers_of(&self, host: Option<&NodeName>) -> Option<&NodeSet> {
-        let groups = self.plan.inventory.groups().map(|(_, group)| group);
+        let groups = self.0.plan.inventory.groups().map(|(_, group)| group);
         let own = groups.filter(|group| host.is_none_or(|it| group.contains(it)));
         own.min_by_key(|it| (it.len() < 2, it.len()))
     }
@@ -56,7 +64,7 @@ impl Executor<'_> {
         if !watching.is_assumed() || !(has_failed(&found) || found.as_ref().is_ok_and(is_nothing)) {
             return found;
         }
-        let kind = self.plan.program.value_types.get(&written.span);
+        let kind = self.0.plan.program.value_types.get(&written.span);
         let (Some(kind), Some(host)) = (kind, self.assumed_host(watching)) else {
             return found;
         };
@@ -98,10 +106,10 @@ impl Executor<'_> {
     }
 
     fn without_probes<T>(&self, evaluate: impl FnOnce(&Context<'_>) -> T) -> T {
-        let groups = self.state.borrow().groups.clone();
+        let groups = self.0.state.borrow().groups.clone();
         evaluate(&Context {
-            program: &self.plan.program,
-            inventory: &self.plan.inventory,
+            program: &self.0.plan.program,
+            inventory: &self.0.plan.inventory,
             groups: &groups,
             masks: &[],
             measured: &Measured::default(),
@@ -113,7 +121,7 @@ impl Executor<'_> {
             Value::Table(_) | Value::Row(_) => "one row".to_owned(),
             other => other.to_string(),
         };
-        self.note_not_judged(format!("{what}, taken to be {example}"));
+        self.0.note_not_judged(format!("{what}, taken to be {example}"));
     }
 
     /// The same for the nodes of an `on`, or those that go last.
@@ -172,7 +180,7 @@ impl Executor<'_> {
     /// Whether a step has failed only because an assumed value lacks what a real one has, such as a field of its JSON.
     /// It then counts as done.
     pub(super) fn is_excused(&self, context: &ExecutionContext, step: &Step) -> bool {
-        if self.unevaluated.take().as_ref() != Some(&context.path) {
+        if self.0.unevaluated.take().as_ref() != Some(&context.path) {
             return false;
         }
         let written: &dyn Tree = match &step.kind {
@@ -185,7 +193,7 @@ impl Executor<'_> {
         };
         let is_excused = context.uses_assumed(written);
         if is_excused {
-            self.note_not_judged(describe_step(&step.kind));
+            self.0.note_not_judged(describe_step(&step.kind));
         }
         is_excused
     }

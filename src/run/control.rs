@@ -50,7 +50,7 @@ impl Executor<'_> {
             None => self.watching(&context.keeping_replies(), value),
         };
         let found = self.measure_named(&inner, value, source).await;
-        let found = self.value_or_assume(&inner, value, found)?;
+        let found = self.assumptions().value_or_assume(&inner, value, found)?;
         if inner.is_assumed() {
             *context = context.with_assumed(name, &inner);
         }
@@ -91,7 +91,7 @@ impl Executor<'_> {
             (otherwise, body)
         };
         if branch.iter().any(is_skip) && !other.iter().any(is_skip) && !fails(other) {
-            taken ^= self.goes_on_despite_skip(&inner, condition);
+            taken ^= self.assumptions().goes_on_despite_skip(&inner, condition);
         }
         if measured != Some(taken) {
             self.note_not_judged(describe(&condition.node));
@@ -226,7 +226,7 @@ impl Executor<'_> {
             Value::unknown("only a real run can determine it")
         } else {
             let found = self.value(&self.choosing(context), list).await;
-            self.value_or_assume(context, list, found)?
+            self.assumptions().value_or_assume(context, list, found)?
         };
         match found {
             // The body is shown once.

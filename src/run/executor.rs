@@ -277,7 +277,9 @@ impl Executor<'_> {
             }
             last = loop {
                 match self.execute_or_insert(context, step, cleanups).await {
-                    Err(Interrupt::RunFailure(_)) if self.is_excused(context, step) => break Value::text(""),
+                    Err(Interrupt::RunFailure(_)) if self.assumptions().is_excused(context, step) => {
+                        break Value::text("");
+                    }
                     Err(interrupt) => {
                         self.end_reading(context);
                         if let Interrupt::RunFailure(failure) = &interrupt {

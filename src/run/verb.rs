@@ -65,7 +65,9 @@ impl Executor<'_> {
                 evaluator.bind_in_module(frame, &verb.module, &verb.parameters, arguments, context.span)
             })
             .await;
-        let bound = self.arguments_or_assume(&watching, (verb, arguments), bound)?;
+        let bound = self
+            .assumptions()
+            .arguments_or_assume(&watching, (verb, arguments), bound)?;
         RepeatedBlock(self).compare_replies(context).await?;
         if verb.irreversible && !context.confirmed.get() {
             let question = Question {

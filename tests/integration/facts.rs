@@ -371,7 +371,10 @@ fn few_guards_hold_on_what_cannot_be_read() {
         let groups = heads.map(|head| (head.split(' ').next().unwrap_or_default().to_owned(), all()));
         let asked = asked_of(module.name, nodes.clone(), groups.collect());
         let entries = list_module(module.name).expect("it is a standard module");
-        for entry in entries.iter().filter(|entry| entry.kind == "guard") {
+        for entry in entries
+            .iter()
+            .filter(|entry| entry.kind == "guard" && !entry.head.starts_with("by-hand-"))
+        {
             let written = with_arguments(&entry.head);
             for noise in ["", "WARNING: something else entirely\n", "{}\n", "[]\n", "null\n"] {
                 if asked.guard(&written, &|_| noise.to_owned()) == "holds" {

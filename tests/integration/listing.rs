@@ -373,6 +373,23 @@ fn typed_listing_can_restore_what_a_copy_has_replaced() {
 }
 
 #[test]
+fn runbook_cannot_call_a_stand_in_and_may_use_its_name() {
+    for (runbook, is_good) in [
+        ("on node1 < require by-hand-unused /mnt >", false),
+        ("on node1 < require base.by-hand-unused /mnt >", false),
+        ("on node1 < show (by-hand-holders-of(/mnt)) >", false),
+        ("on node1 < show (holders-of(/mnt)) >", true),
+        (
+            "guard by-hand-unused < check 1 is 1 >\nrequire by-hand-unused",
+            true,
+        ),
+    ] {
+        let problems = Project::simulated().check_text("it", &format!("use pstorage\n{runbook}"));
+        assert_eq!(!problems.has_errors(), is_good, "{runbook}");
+    }
+}
+
+#[test]
 fn listing_drops_no_check() {
     for check in [
         r#"if (probe "role") is "primary" < fail "no" >"#,

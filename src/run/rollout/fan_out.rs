@@ -86,7 +86,10 @@ impl Executor<'_> {
     pub(in crate::run) async fn on(&self, context: &ExecutionContext, on: &OnStep) -> StepOutcome {
         let watching = self.watching(&self.choosing(context), &on.nodes);
         let found = self.measured(&watching, |evaluator, frame| evaluator.nodes(frame, &on.nodes));
-        let all = match self.nodes_or_assume(&watching, &on.nodes, found.await) {
+        let all = match self
+            .assumptions()
+            .nodes_or_assume(&watching, &on.nodes, found.await)
+        {
             Err(_) if self.is_dry_run() && self.has_held_back() => {
                 self.show_held_back(context, &on.body);
                 return Ok(Value::unknown("the nodes are unknown in a dry run"));

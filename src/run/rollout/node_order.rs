@@ -152,7 +152,10 @@ impl Executor<'_> {
                         NodeSet::default()
                     }
                 });
-                read = self.nodes_or_assume(&watching, &name, nodes).map(Value::Nodes);
+                read = self
+                    .assumptions()
+                    .nodes_or_assume(&watching, &name, nodes)
+                    .map(Value::Nodes);
             }
             // During an election, a client prints no name.
             if needs_node && matches!(&read, Ok(Value::Nodes(nodes)) if nodes.is_empty()) {

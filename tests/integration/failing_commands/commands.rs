@@ -138,7 +138,7 @@ struct Search {
     module: String,
     definition: String,
     parameters: Rc<[String]>,
-    /// Whether the definition belongs to the simulator, whose commands no shell sees.
+    /// Whether the definition belongs to the simulator or the plain listing, whose commands no run sends.
     is_model: bool,
     /// Constants, settings and clients, by module and name.
     names: BTreeMap<(String, String), Named>,
@@ -279,7 +279,7 @@ impl Search {
 
     fn enter(&mut self, definition: &str, parameters: &[Parameter]) {
         self.definition = definition.to_owned();
-        self.is_model = definition.starts_with("simulated-");
+        self.is_model = definition.starts_with("simulated-") || definition.starts_with("by-hand-");
         self.parameters = parameters.iter().map(|it| it.name.node.clone()).collect();
     }
 
