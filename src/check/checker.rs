@@ -214,15 +214,6 @@ impl Body {
 }
 
 impl Checker<'_, '_> {
-    /// The type of what a `let` or `for` names. A simulation may have to assume such a value.
-    pub(super) fn infer_named(&mut self, value: &crate::syntax::Written, is_denied: bool) -> Type {
-        let kind = self.infer_denied(value, is_denied);
-        if !self.is_built_in {
-            self.learned.value_types.insert(value.span, kind.clone());
-        }
-        kind
-    }
-
     /// The standard modules mean what they say.
     pub(super) fn warn_misleading(&mut self, kind: Misreading, at: Span) {
         if !self.is_built_in {

@@ -20,6 +20,15 @@ use crate::syntax::{Arguments, CommandCall, Expression, Template, TemplatePart, 
 use crate::value::{Column, Echo, Placement, Type, names_several};
 
 impl Checker<'_, '_> {
+    /// The type of what a `let` or `for` names. A simulation may have to assume such a value.
+    pub(super) fn infer_named(&mut self, value: &Spanned<Expression>, is_denied: bool) -> Type {
+        let kind = self.infer_denied(value, is_denied);
+        if !self.is_built_in {
+            self.learned.value_types.insert(value.span, kind.clone());
+        }
+        kind
+    }
+
     /// Whether `name` is a group, or a fact that may give nodes.
     pub(super) fn is_set_name(&mut self, name: &str, at: Span) -> bool {
         let declared = self.declared;

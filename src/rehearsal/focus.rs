@@ -3,9 +3,11 @@
 //! Each run of a rehearsal goes on to the end, so its cost grows with the square of the hosts. A `--limit` shortens it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use super::attempt::{Attempt, Scene};
 use super::fault_plan::{Crossing, FaultKind, Point};
+use super::invariant::AFTERMATH;
 use crate::guard::Budget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::simulator::SimulatedCluster;
@@ -157,6 +159,40 @@ fn find_systems(scene: Scene<'_>, baseline: &Attempt, kinds: Vec<Vec<NodeName>>)
     systems
 }
 
+/// How long the turn of each host takes.
+fn measure_turns(baseline: &Attempt) -> BTreeMap<NodeName, Duration> {
+    let mut turns = BTreeMap::<_, (Duration, Duration)>::new();
+    for point in &baseline.points {
+        if let Some(host) = owner_of(point) {
+            // A later block begins a turn anew.
+            let block = point.path.bodies().next();
+            turns
+                .entry((host, block.map(|it| it.as_str().to_owned())))
+                .or_insert((point.at, point.at))
+                .1 = point.at;
+        }
+    }
+    let mut lengths = BTreeMap::<_, Duration>::new();
+    for ((host, _), (start, end)) in turns {
+        let longest = lengths.entry(host).or_default();
+        *longest = end.saturating_sub(start).max(*longest);
+    }
+    lengths
+}
+
+/// The hosts that keep a run going after the first one. A run that ends soon after a fault is not blamed for it.
+fn find_followers(kind: &[NodeName], lengths: &BTreeMap<NodeName, Duration>) -> NodeSet {
+    let (mut followers, mut time) = (NodeSet::default(), Duration::ZERO);
+    for host in kind.iter().skip(1).rev() {
+        if time >= AFTERMATH {
+            break;
+        }
+        followers.insert(host.clone());
+        time += lengths.get(host).copied().unwrap_or_default();
+    }
+    followers
+}
+
 /// The parts of a rehearsal; none if it tries everything on all hosts.
 pub(super) fn divide(scene: Scene<'_>, cluster: &SimulatedCluster, baseline: &Attempt) -> Vec<Focus> {
     if baseline.points.len() <= SHORT_RUN {
@@ -173,10 +209,11 @@ pub(super) fn divide(scene: Scene<'_>, cluster: &SimulatedCluster, baseline: &At
         only_kills: true,
         ..Focus::default()
     };
-    let mut parts = Vec::new();
+    let (mut parts, lengths) = (Vec::new(), measure_turns(baseline));
     for system in systems {
         let mut part = Focus::default();
         for kind in &system {
+            part.limit.insert_all(&find_followers(kind, &lengths));
             let is_whole = !is_split && kind.len() <= FEW_HOSTS;
             let firsts = kind.iter().take(if is_whole { FEW_HOSTS } else { 1 });
             part.firsts.insert_all(&firsts.cloned().collect());
@@ -184,8 +221,8 @@ pub(super) fn divide(scene: Scene<'_>, cluster: &SimulatedCluster, baseline: &At
             // The first host goes alone, and the next two may overlap.
             together.limit.insert_all(&kind.iter().take(2).cloned().collect());
         }
-        part.limit = part.hosts();
-        together.limit.insert_all(&part.limit);
+        part.limit.insert_all(&part.hosts());
+        together.limit.insert_all(&part.hosts());
         parts.push(part);
     }
     together.firsts = together.limit.clone();

@@ -177,12 +177,17 @@ fn compare_shared() -> Result<(), String> {
     Ok(())
 }
 
-/// Three hosts get every fault, and 300 are searched in parts.
+/// Twenty hosts get every fault, and 300 are searched in parts.
 fn compare_sizes() -> Result<(), String> {
     let service = "service app < on web; command \"systemctl $action app\"; may lose 1 node >";
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     for (body, is_safe) in [
         ("restart app", true),
+        // Nobody is blamed for the next host, which follows too soon.
+        (
+            "try < stop app; run \"touch /tmp/a\"; start app > else < note \"next\" >",
+            false,
+        ),
         (
             "stop app; undo < start app >; run \"touch /tmp/a\"; start app",
             true,
@@ -197,7 +202,7 @@ fn compare_sizes() -> Result<(), String> {
         ),
     ] {
         let mut results = Vec::new();
-        for count in [3, 300] {
+        for count in [20, 300] {
             let (cluster, file) = (folder.path().join("web.toml"), folder.path().join("a.runbook"));
             let text = format!(
                 "# rehearse --sim {}\n{service}\non web serially < {body} >\n",
