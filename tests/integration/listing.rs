@@ -377,8 +377,8 @@ fn runbook_cannot_call_a_stand_in_and_may_use_its_name() {
     for (runbook, is_good) in [
         ("on node1 < require by-hand-unused /mnt >", false),
         ("on node1 < require base.by-hand-unused /mnt >", false),
-        ("on node1 < show (by-hand-holders-of(/mnt)) >", false),
-        ("on node1 < show (holders-of(/mnt)) >", true),
+        ("on node1 < show (by-hand-holders-of(\"/mnt\")) >", false),
+        ("on node1 < show (holders-of(\"/mnt\")) >", true),
         (
             "guard by-hand-unused < check 1 is 1 >\nrequire by-hand-unused",
             true,
