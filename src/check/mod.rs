@@ -1,4 +1,4 @@
-//! Tree → program: names, types, effects and safety are settled here, before anything runs.
+//! The checker: resolves names, and checks types, effects and safety before anything runs.
 //!
 //! Only `check` makes a [`Program`], so whoever holds one need not doubt its names and types.
 //! Every finding about a script is reported at once; those about safety leave a program that

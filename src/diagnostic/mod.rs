@@ -1,4 +1,4 @@
-//! Where text is, and how a problem with it is told.
+//! Diagnostics: source positions, errors and warnings, and how they are rendered.
 //!
 //! All texts of a project lie end to end on one number line, so a [`Span`] is two numbers
 //! and finds its file by itself. Each stage adds its findings to [`Problems`] and continues.

@@ -1,4 +1,4 @@
-//! Expressions, conditions and guards over measured facts → values and verdicts.
+//! The evaluator: computes expressions, conditions and guards from measured facts.
 //!
 //! Nothing here looks at the world. When a probe's answer is needed and not there yet,
 //! evaluation stops with [`Stop::Need`]; whoever runs it has the probe answered, puts the

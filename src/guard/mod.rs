@@ -1,4 +1,4 @@
-//! What a guard decides, and what a role can lose.
+//! The verdicts of guards, and the budgets of services.
 //!
 //! A guard judges and never looks: others measure the facts it names and hand them over.
 //! So the checker, a run, a rehearsal and a test get the same answer.

@@ -1,4 +1,4 @@
-//! Nodes, groups of them, and how sets of them are named.
+//! The inventory: nodes, groups and node sets, and the formats that they are read from.
 
 mod absence;
 mod cluster;

@@ -1,4 +1,4 @@
-//! What happened, and how it is kept: events, the journal on disk, and how a run is taken up again.
+//! The journal: the events of a run, their storage on disk, and their replay.
 //!
 //! An event has one definition for memory and disk. What hosts printed is kept as it came and made harmless where
 //! it is shown.

@@ -1,4 +1,4 @@
-//! What the language brings along: the filters of pipelines, and the standard modules.
+//! The standard library: the filters of pipelines, and the standard modules.
 //!
 //! Each filter is one row of [`FILTERS`]: its name, sentence, parameters, types, examples
 //! and what it does. Checker, documentation, completion and tests all read that table.

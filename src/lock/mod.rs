@@ -1,4 +1,4 @@
-//! Who holds a cluster: the maintenance lock.
+//! The maintenance lock, which lets one run at a time change a cluster.
 //!
 //! A lock lives on *seats*, where two machines that work on one cluster both see it: on a fixed
 //! set of the cluster's own nodes (`nodes`), of which a majority must hold it, or in etcd

@@ -1,4 +1,4 @@
-//! Program + inventory + arguments → what will be done, as a tree of steps.
+//! The planner: turns a program, an inventory and arguments into a tree of steps.
 //!
 //! Verbs are laid out where they are called, hooks are laid out once a service; each step has
 //! a number of its own. What must be measured first stays a checked expression.

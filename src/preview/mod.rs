@@ -1,4 +1,4 @@
-//! What a plan will do, told before it does anything and without a question to any node.
+//! `quorate plan`: describes a plan without contacting a node.
 
 mod builder;
 mod cleanup;

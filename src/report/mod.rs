@@ -1,4 +1,4 @@
-//! What people and programs read of a run: the live report, the ledger, and the account afterwards.
+//! Reports of a run, for people and programs: live output, the summary, and the account afterwards.
 //!
 //! All of it is computed from events alone, so that a run reports the same when its journal is read again.
 //!

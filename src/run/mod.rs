@@ -1,4 +1,4 @@
-//! Plan → events: carries a plan out through the `Io` of `transport`.
+//! The interpreter: executes a plan through the `Io` of `transport`, and emits events.
 //!
 //! The walk spawns nothing: nodes in hand are futures polled together on one thread, so a
 //! simulated cluster can drive the same walk on virtual time.

@@ -1,4 +1,4 @@
-//! Command texts, read as a shell reads them.
+//! The analysis of shell commands: parses them, and finds their effects and lost statuses.
 //!
 //! A text becomes the simple commands in it, wherever they stand: in lists, pipes, blocks and
 //! substitutions, and behind `sudo`, `timeout` or `sh -c`. It also knows what the programs of an operating

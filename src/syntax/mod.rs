@@ -1,4 +1,4 @@
-//! Text ⇄ tree: the grammar, the tree, comments, and the formatter.
+//! The parser, the syntax tree and the formatter.
 //!
 //! Reading never fails as a whole: what cannot be read is reported and left out, and its
 //! neighbours are kept. The tree says what was written, not what it means.

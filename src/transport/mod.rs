@@ -1,4 +1,4 @@
-//! All that reaches the world: commands, time, and the person at the terminal.
+//! Input and output: commands on hosts, the clock, and questions to the operator.
 //!
 //! Nothing else in quorate waits, asks or acts. The simulated cluster has the same three
 //! interfaces, so a run cannot tell it from a real one.

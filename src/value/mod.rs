@@ -1,4 +1,4 @@
-//! What expressions yield: values, their types and units, tables, and quoting.
+//! Run-time values: their types and units, tables, and shell quoting.
 
 mod data;
 mod decimal;
