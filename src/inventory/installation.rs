@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 use std::time::Duration;
 
-use super::written::fits;
+use super::wildcard::matches_pattern;
 use super::{DeclaredService, NodeName, NodeSet};
 
 /// The setting of every system that gives a node another name.
@@ -112,10 +112,10 @@ impl fmt::Display for SettingValue {
 impl Installation {
     /// Whether the comparison of a host leaves out a unit, port, mount or address.
     pub fn ignores(&self, name: &str) -> bool {
-        let bare = |name: &str| name.trim_end_matches(".service").as_bytes().to_vec();
+        let bare = |name: &str| name.trim_end_matches(".service").to_owned();
         self.ignored
             .iter()
-            .any(|pattern| fits(&bare(name), &bare(pattern)))
+            .any(|pattern| matches_pattern(&bare(pattern), &bare(name)))
     }
 
     /// How long a reboot may take without `limit=`.

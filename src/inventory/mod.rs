@@ -15,6 +15,7 @@ mod range;
 mod read;
 mod secrets;
 mod variables;
+mod wildcard;
 mod written;
 
 pub(crate) use absence::{
@@ -38,4 +39,5 @@ pub use read::{Found, Surroundings, read_inventory, read_inventory_at};
 pub(crate) use secrets::{InventorySecrets, MASK, form_of, old_name};
 pub(crate) use variables::keep_variables_shared;
 pub(crate) use variables::{plain_name, written_name};
+pub(crate) use wildcard::matches_pattern;
 pub use written::{Names, ReadSet};

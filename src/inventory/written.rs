@@ -1,6 +1,7 @@
 //! How sets of nodes are written: in ClusterShell's way, and in Ansible's.
 
 use super::range::{DIGITS, RangeError, Stretch, read_stretches};
+use super::wildcard::matches_pattern;
 use super::{Inventory, InventoryError, NodeName, NodeSet};
 use crate::messages;
 
@@ -172,16 +173,6 @@ fn has_apart(text: &str) -> bool {
 
 fn is_name_letter(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || "-_.:*?".contains(letter)
-}
-
-/// Whether a name fits a pattern in which `*` stands for any letters and `?` for one.
-pub(super) fn fits(name: &[u8], pattern: &[u8]) -> bool {
-    match pattern {
-        [] => name.is_empty(),
-        [b'*', rest @ ..] => (0..=name.len()).any(|taken| fits(&name[taken..], rest)),
-        [b'?', rest @ ..] => !name.is_empty() && fits(&name[1..], rest),
-        [letter, rest @ ..] => name.first() == Some(letter) && fits(&name[1..], rest),
-    }
 }
 
 impl<'a> Reader<'a> {
@@ -357,7 +348,7 @@ impl<'a> Reader<'a> {
             let before = found.len();
             found.extend(
                 all.iter()
-                    .filter(|node| fits(node.as_str().as_bytes(), name.as_bytes()))
+                    .filter(|node| matches_pattern(&name, node.as_str()))
                     .cloned(),
             );
             if found.len() == before {

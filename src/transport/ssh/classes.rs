@@ -10,7 +10,8 @@ use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use super::pattern::{matches_list, matches_pattern};
+use super::pattern::matches_list;
+use crate::inventory::matches_pattern;
 
 /// The configuration of all users.
 const SYSTEM_FILE: &str = "/etc/ssh/ssh_config";

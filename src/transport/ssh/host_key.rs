@@ -10,7 +10,7 @@ use russh::keys::ssh_key::{Algorithm, Certificate, Fingerprint, HashAlg, PublicK
 
 use super::coverage::{Covered, Strictness};
 use super::known_hosts::{Judgement, KnownHost};
-use super::pattern::matches_pattern;
+use crate::inventory::matches_pattern;
 use crate::value::quote;
 
 /// Why a host's key is not accepted.

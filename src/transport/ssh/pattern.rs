@@ -1,32 +1,6 @@
 //! The patterns of OpenSSH: `*` and `?`, lists of them, `!` before one that must not match.
 
-/// Whether a pattern with `*` and `?` matches the whole of a text.
-pub(super) fn matches_pattern(pattern: &str, text: &str) -> bool {
-    let (pattern, text) = (pattern.as_bytes(), text.as_bytes());
-    let (mut p, mut t) = (0, 0);
-    // Where to go on when what follows the last `*` does not fit.
-    let mut retry: Option<(usize, usize)> = None;
-    while t < text.len() {
-        match pattern.get(p) {
-            Some(b'*') => {
-                retry = Some((p + 1, t));
-                p += 1;
-            }
-            Some(letter) if *letter == b'?' || *letter == text[t] => {
-                p += 1;
-                t += 1;
-            }
-            _ => match &mut retry {
-                Some((after, from)) => {
-                    *from += 1;
-                    (p, t) = (*after, *from);
-                }
-                None => return false,
-            },
-        }
-    }
-    pattern[p..].iter().all(|letter| *letter == b'*')
-}
+use crate::inventory::matches_pattern;
 
 /// Whether one of the patterns matches, and none behind a `!` does.
 pub(super) fn matches_list<'a>(patterns: impl IntoIterator<Item = &'a str>, text: &str) -> bool {
@@ -59,6 +33,7 @@ mod tests {
             ("a*b*c", "aXbY", false),
             ("10.0.0.?", "10.0.0.12", false),
             ("**", "x", true),
+            (&*format!("{}b", "*a".repeat(30)), &*"a".repeat(90), false),
         ];
         for (pattern, text, expected) in cases {
             assert_eq!(matches_pattern(pattern, text), expected, "{pattern} {text}");
