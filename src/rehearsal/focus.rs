@@ -164,7 +164,7 @@ fn measure_turns(baseline: &Attempt) -> BTreeMap<NodeName, Duration> {
     let mut turns = BTreeMap::<_, (Duration, Duration)>::new();
     for point in &baseline.points {
         if let Some(host) = owner_of(point) {
-            // A later block begins a turn anew.
+            // A host has a separate turn in each block.
             let block = point.path.bodies().next();
             turns
                 .entry((host, block.map(|it| it.as_str().to_owned())))

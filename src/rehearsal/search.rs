@@ -85,7 +85,7 @@ pub(super) struct Search<'s> {
     joins: HashMap<u64, usize>,
     good: RwLock<HashSet<u64>>,
     queue: Mutex<Vec<Schedule>>,
-    /// How many schedules are in the queue or in hand.
+    /// How many schedules are queued or running.
     open: AtomicUsize,
     tried: Mutex<HashSet<(u64, FaultKind, usize)>>,
 }
@@ -163,7 +163,7 @@ impl<'s> Search<'s> {
                 batch = self.next_batch();
             }
             let Some(schedule) = batch.pop() else {
-                // Another worker has some in hand, and may find more to do.
+                // Another worker is still busy, and may queue more schedules.
                 thread::yield_now();
                 continue;
             };
