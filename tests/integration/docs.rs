@@ -329,7 +329,7 @@ fn captured(pattern: &str, text: &str) -> Vec<String> {
         .collect()
 }
 
-/// `tmux capture-pane -ep` wrote the screen, while `tests/systems/patch-night` ran in a terminal of 80 by 24.
+/// `tmux capture-pane -ep` wrote the screen, while `tests/systems/trials/patch-night` ran in a terminal of 80 by 24.
 #[test]
 fn the_picture_of_a_patch_night_shows_the_recorded_screen() {
     let size = |it| std::num::NonZeroU16::new(it).expect("it is not zero");

@@ -1,5 +1,5 @@
 //! Services that the inventory declares, and the pace of hosts that nobody has declared anything for.
-//! `tests/systems/own-services` tries the same on hosts with systemd.
+//! `tests/systems/trials/own-services` tries the same on hosts with systemd.
 
 use std::collections::BTreeSet;
 use std::fs;

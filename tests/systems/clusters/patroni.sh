@@ -8,7 +8,7 @@ failover=45
 
 set_up() {
     # shellcheck source=/dev/null
-    (. "$here/etcd.sh" && on_all configure)
+    (. "$bed_home/clusters/etcd.sh" && on_all configure)
     on_all configure
 }
 

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
 # RabbitMQ 4 from conda-forge. It keeps its metadata in Khepri, which needs a majority of the servers.
 # shellcheck source=/dev/null
-. "$here/rabbitmq.sh"
+. "$bed_home/clusters/rabbitmq.sh"
 image=conda
 files=(/usr/lib/systemd/system/rabbitmq-server.service)
 client=rabbitmq

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
 # Redis in root's podman containers `redis` and `redis-sentinel`. The hosts have neither a unit nor a client for it.
 # shellcheck source=/dev/null
-. "$here/redis-common"
+. "$bed_home/clusters/redis-common"
 image=podman
 service=redis
 

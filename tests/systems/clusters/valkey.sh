@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
 # Valkey from conda-forge, with TLS only as in redis.sh. No program, unit or file has the name of Redis.
 # shellcheck source=/dev/null
-. "$here/redis.sh"
+. "$bed_home/clusters/redis.sh"
 image=conda
 files=(/usr/lib/systemd/system/valkey-{server,sentinel}.service)
 service=valkey-server

@@ -3,7 +3,7 @@
 # that no module knows. Each host has a small disk of its own, so that it can run full.
 
 # shellcheck source-path=SCRIPTDIR source=fleet.sh
-. "$here/fleet.sh"
+. "$bed_home/clusters/fleet.sh"
 
 layout=$(cat "$BED/layout" 2>/dev/null || echo "${BED_LAYOUT:-etcd=n1,n2,n3 nginx=n1,n2,n3 haproxy=lb1 app=n1,n2,n3}")
 # A host gets the functions of this file, but not its variables.
@@ -36,8 +36,8 @@ before_boot() {
     echo "$layout" >"$BED/layout"
     echo 3 >"$BED/off"
     for host in "${hosts[@]}"; do mkdir "$BED/$host" && mount -t tmpfs -o size=2g,mode=755 disk "$BED/$host"; done
-    "$here/publish" first
-    "$here/publish" only app meddler >/dev/null
+    "$bed_home/shared/publish" first
+    "$bed_home/shared/publish" only app meddler >/dev/null
 }
 
 set_up() { on_all configure; }

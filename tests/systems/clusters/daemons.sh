@@ -4,7 +4,7 @@ hosts=(n1 n2)
 module=systemd
 groups=(systemd_nodes)
 
-before_boot() { "$here/publish" first; }
+before_boot() { "$bed_home/shared/publish" first; }
 
 configure() {
     rm -f /etc/apt/sources.list.d/*

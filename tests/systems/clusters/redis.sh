@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
 # Debian's Redis with TLS only. Clients, replicas and sentinels need a certificate, which only root and redis can read.
 # shellcheck source=/dev/null
-. "$here/redis-common"
+. "$bed_home/clusters/redis-common"
 image=common
 client=tls-redis
 

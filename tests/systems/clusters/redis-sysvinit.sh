@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` and `run` share these
 # Redis on hosts like those of the storage system: sysvinit, a root login, no sudo and no password.
 # shellcheck source=/dev/null
-. "$here/redis-common"
+. "$bed_home/clusters/redis-common"
 image=sysvinit
 login=root
 files=(/etc/inittab)

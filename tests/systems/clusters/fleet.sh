@@ -5,7 +5,7 @@
 # borrow FILE SYSTEM: the functions of another system, with its name before the two that every system has.
 borrow() {
     # shellcheck source=/dev/null
-    . "$here/$1"
+    . "$bed_home/clusters/$1"
     eval "$2_$(declare -f configure); $2_$(declare -f healthy)"
 }
 borrow etcd.sh etcd
@@ -30,7 +30,7 @@ written_hosts() { printf '%s\n' db{1..3}; }
 
 before_boot() {
     echo 5 >"$BED/off"
-    "$here/publish" first
+    "$bed_home/shared/publish" first
 }
 
 set_up() {

@@ -19,8 +19,8 @@ written_hosts() { printf '%s\n' n{1..3}; }
 
 before_boot() {
     echo 3 >"$BED/off"
-    "$here/publish" first
-    "$here/publish" only site >/dev/null
+    "$bed_home/shared/publish" first
+    "$bed_home/shared/publish" only site >/dev/null
 }
 
 # add_unit NAME COMMAND
