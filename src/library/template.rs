@@ -1,3 +1,5 @@
+//! The templates of the filter `match`.
+
 use std::cell::{OnceCell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;

@@ -1,9 +1,7 @@
-//! Rehearsal: the same run again and again on a simulated cluster, each time with something else
-//! going wrong, and what must never come of it.
+//! Fault injection: repeats a run on a simulated cluster with a different fault each time, and checks its invariants.
 //!
-//! A run is the real one: the same plan, the same walk, the same journal and the same resume. What
-//! it goes through are *points*: each command, probe and question, counted in the order in which
-//! they come. A *schedule* says at which of them what goes wrong, and so names a run for good.
+//! Each run uses the real plan, interpreter, journal and resume. Its commands, probes and questions are
+//! numbered in order, as *points*. A *schedule* says which fault strikes at which point, and so identifies a run.
 
 mod attempt;
 mod baseline_run;

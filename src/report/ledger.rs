@@ -1,3 +1,5 @@
+//! The data of the summary: what became of each host, and what a run has left changed.
+
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;

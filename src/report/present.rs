@@ -1,3 +1,5 @@
+//! The progress display: what each host is doing now.
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

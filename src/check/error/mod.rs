@@ -1,3 +1,5 @@
+//! The errors and warnings of the checker, with their codes and texts.
+
 mod commands;
 mod effects;
 pub(super) mod idle;

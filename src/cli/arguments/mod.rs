@@ -1,3 +1,5 @@
+//! The subcommands and flags, as clap reads them.
+
 mod absence;
 mod copy;
 mod groups;

@@ -1,3 +1,5 @@
+//! Reads `cluster.toml`.
+
 mod environment;
 mod groups;
 mod lock;

@@ -1,3 +1,5 @@
+//! `:save`: writes a session as a runbook.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Declared, Session};

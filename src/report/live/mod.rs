@@ -1,3 +1,5 @@
+//! The live output of a run.
+
 mod brief;
 mod captions;
 mod draw;

@@ -1,4 +1,4 @@
-//! A run as it is told of afterwards, from what was kept of it.
+//! `quorate show` and `history`: reports from the journal.
 
 mod abreast;
 mod document;

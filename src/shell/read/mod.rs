@@ -1,3 +1,5 @@
+//! Parses a shell command, and lists the programs that it calls, with their words.
+
 mod flow;
 mod printed;
 mod word;

@@ -1,3 +1,5 @@
+//! The unit tests of the simulator.
+
 mod interfaces;
 mod metadata;
 mod shell;

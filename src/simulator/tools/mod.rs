@@ -1,4 +1,4 @@
-//! The programs of a simulated node, by what they are about.
+//! The simulated programs of a node, by topic.
 
 pub(super) mod copies;
 pub(super) mod edits;

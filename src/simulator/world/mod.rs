@@ -1,4 +1,4 @@
-//! What is true of a simulated cluster, and how commands and time change it.
+//! The state of a simulated cluster, and how commands and time change it.
 
 mod declared;
 mod fingerprint;

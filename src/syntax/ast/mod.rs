@@ -1,4 +1,4 @@
-//! The tree of a script, as written.
+//! The syntax tree.
 
 mod declaration;
 mod expression;

@@ -1,4 +1,4 @@
-//! Reaches the person who runs quorate.
+//! Questions to the operator.
 
 pub(super) mod decision;
 pub(super) mod notify;
