@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use super::argument_flow::Argument;
-use super::checker::{Checker, Definition};
+use super::checker::Checker;
 use super::collect::Found;
 use super::empty_values::note_passed_exceptions;
 use super::error::lost::ShellWarning;
@@ -18,6 +18,7 @@ use super::number_origin::Origin;
 use super::numbers::origin;
 use super::program::ParameterDefinition;
 use super::scope::{Provenance, Role};
+use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
 use crate::syntax::CommandCall;

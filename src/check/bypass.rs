@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::checker::Definition;
 use super::collect::Declared;
 use super::error::{CommandError, ServiceError};
 use super::findings::Findings;
@@ -12,6 +11,7 @@ use super::impact::Effect;
 use super::pattern::{CommandShape, meet};
 use super::program::ServiceDefinition;
 use super::settings::risk::{Risk, RiskScope, calls_of_command};
+use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::shell::{

@@ -13,6 +13,7 @@ use super::program::ParameterDefinition;
 use super::reading::{NamedValue, Reference, Seen};
 use super::scope::{Binding, Provenance, Role, Scope};
 use super::settings::{Setting, SettingError};
+use super::symbol_table::Definition;
 use super::unknown_variables::hint_for_variable;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
@@ -86,17 +87,6 @@ pub(super) enum NodeInHand {
     Here(Span),
     /// In an `on` inside of another one.
     Nested(Span, Span),
-}
-
-/// A definition by its index in its symbol table.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Definition {
-    Fact(usize),
-    Guard(usize),
-    Verb(usize),
-    Service(usize),
-    Constant(usize),
-    Model(usize),
 }
 
 /// A call from a body to a definition.

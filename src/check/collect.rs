@@ -7,8 +7,9 @@ use super::error::{EffectError, NameError, UseError};
 use super::findings::Findings;
 use super::hints::Hints;
 use super::model::{CommandPattern, ModelDefinition};
+use super::module::Module;
 use super::program::{
-    CLOCK_FACTS, Constant, FactDefinition, GuardDefinition, Membership, Module, ParameterDefinition,
+    CLOCK_FACTS, Constant, FactDefinition, GuardDefinition, Membership, ParameterDefinition,
     ServiceDefinition, VerbDefinition,
 };
 use super::services::{ServiceNotes, collect_service};

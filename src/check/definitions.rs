@@ -1,17 +1,19 @@
 use std::collections::{HashMap, HashSet};
 
-use super::checker::{Body, Checker, Definition, Extent, Learned, NodeInHand, RowNames, StatementContext};
+use super::checker::{Body, Checker, Extent, Learned, NodeInHand, RowNames, StatementContext};
 use super::collect::{Declared, Found};
 use super::command_findings::Purpose;
 use super::error::misleading::Misreading;
 use super::error::{EffectError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::fit::fits;
+use super::module::Module;
 use super::nodes::hint_at_own_cluster;
 use super::numbers::warn_of_quotient;
-use super::program::{Module, ParameterDefinition, ServiceDefinition};
+use super::program::{ParameterDefinition, ServiceDefinition};
 use super::scope::{Role, Scope};
 use super::services::find_ring;
+use super::symbol_table::Definition;
 use super::traced_values::{self, note_source};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;

@@ -11,7 +11,7 @@ use super::error::idle::IdleWarning;
 use super::error::misleading::Misreading;
 use super::findings::Findings;
 use super::listed_words::constant_text;
-use super::program::Module;
+use super::module::Module;
 use super::symbol_table::Found;
 use super::value_source::Definitions;
 use crate::diagnostic::{Span, Spanned};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::bypass::{Bypasses, SYSRQ};
-use super::checker::{Body, Checker, Definition, NodeInHand};
+use super::checker::{Body, Checker, NodeInHand};
 use super::disruption::disrupts;
 use super::impact::{Effect, Impact, KnownCommand};
 use super::origin::Origin;
@@ -11,6 +11,7 @@ use super::program::{Program, ServiceDefinition};
 use super::scope::Role;
 use super::settings::Settings;
 use super::settings::risk::{Call, Risk, RiskScope, calls_of, calls_of_command};
+use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned};
 use crate::shell::{
     CommandText, Ended, Reading, Simple, find_disruptions, installs, is_elsewhere, may_disturb_host, opacity,

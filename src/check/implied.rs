@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::conventions::VOTES;
 use super::listed_words::constant_text;
-use super::program::Module;
+use super::module::Module;
 use super::services::read_members;
 use crate::diagnostic::{Problems, Span, Spanned, nearest};
 use crate::library::modules_declaring;

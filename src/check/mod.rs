@@ -49,6 +49,7 @@ mod misleading_order;
 mod misleading_shell;
 mod mode;
 mod model;
+mod module;
 mod names;
 mod node_texts;
 mod nodes;
@@ -101,11 +102,12 @@ pub use error::{
 };
 pub(crate) use mode::named_argument;
 pub use model::{CommandPattern, ModelDefinition};
+pub use module::Module;
 pub(crate) use origin::Origin;
 pub(crate) use pattern::meet;
 pub use program::{
-    Constant, FactDefinition, GuardDefinition, Members, Membership, Module, Need, ParameterDefinition,
-    Program, ServiceDefinition, VerbDefinition,
+    Constant, FactDefinition, GuardDefinition, Members, Membership, Need, ParameterDefinition, Program,
+    ServiceDefinition, VerbDefinition,
 };
 pub use reading::{NamedValue, Reading, Reference};
 #[doc(hidden)]
@@ -119,9 +121,10 @@ use crate::diagnostic::{Problems, Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{Block, Declaration, Statement};
 use crate::value::Type;
-use checker::{Definition, Extent, Learned};
+use checker::{Extent, Learned};
 use collect::Declared;
 use findings::Findings;
+use symbol_table::Definition;
 
 /// Checks a script together with all modules that it uses.
 ///

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use super::checker::{Body, Checker, Definition, RowNames};
+use super::checker::{Body, Checker, RowNames};
 use super::collect::Found;
 use super::empty_values::{innermost_loop, known_texts};
 use super::error::misleading::Misreading;
@@ -12,6 +12,7 @@ use super::number_origin::Origin;
 use super::numbers::origin;
 use super::scope::{Provenance, Role};
 use super::several_words::misread_words;
+use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::OUTSIDE_LIMIT;
 use crate::messages;

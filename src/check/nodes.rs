@@ -1,4 +1,4 @@
-use super::checker::{Body, Checker, Definition, RowNames};
+use super::checker::{Body, Checker, RowNames};
 use super::collect::Found;
 use super::empty_values::note_excluded_nodes;
 use super::error::misleading::Misreading;
@@ -11,6 +11,7 @@ use super::number_origin::Origin;
 use super::numbers::origin;
 use super::output_files::{Varying, calls_saving_verb};
 use super::scope::{Provenance, Role};
+use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};

@@ -1,6 +1,7 @@
 //! Whose text a statement is. Trust follows the file, never a name: anybody can call a runbook `etcd`.
 
-use super::program::{Module, Program};
+use super::module::Module;
+use super::program::Program;
 use crate::diagnostic::Span;
 use crate::syntax::{Template, TemplatePart};
 
@@ -57,24 +58,5 @@ impl Program {
                 TemplatePart::Variable(it) if self.settings.own(module, &it.name.node).is_none());
             self.origin(first.span).works_for_a_system() && !is_passed_in
         })
-    }
-}
-
-impl Module {
-    /// Where a place is in its text, if it is there.
-    pub(crate) fn offset_of(&self, at: Span) -> Option<usize> {
-        let offset = at.start.checked_sub(self.base)? as usize;
-        (offset < self.text.len()).then_some(offset)
-    }
-
-    /// Whether quorate has written it for a service that the inventory declares.
-    pub(crate) fn is_declared(&self) -> bool {
-        self.text.starts_with(crate::library::DECLARED_MARK)
-    }
-
-    /// What is written at a place, if that is in this module.
-    pub(super) fn text_at(&self, at: Span) -> Option<&str> {
-        let start = at.start.checked_sub(self.base)? as usize;
-        self.text.get(start..at.end.checked_sub(self.base)? as usize)
     }
 }

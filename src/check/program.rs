@@ -6,29 +6,13 @@ use foldhash::HashMap;
 use super::bypass::Bypasses;
 use super::conventions::names_leader;
 use super::model::ModelDefinition;
+use super::module::Module;
 use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
 use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
 use crate::value::{Placement, Type};
-
-/// A file that takes part: the script itself or a module it uses.
-#[derive(Debug, Clone)]
-pub struct Module {
-    /// The module's name; of the script itself the runbook's name or the empty text.
-    pub name: String,
-    /// What it says.
-    pub script: Arc<Script>,
-    /// Its text, for doc comments.
-    pub text: Arc<str>,
-    /// Where its text begins on the number line.
-    pub base: u32,
-    /// Which group of the inventory stands for which group of the module (`use … with`).
-    pub with: BTreeMap<String, String>,
-    /// Whether it is built in; nothing is reported as unused there.
-    pub is_built_in: bool,
-}
 
 /// A script whose names, types, effects and safety are settled.
 #[derive(Debug, Clone, Default)]

@@ -3,7 +3,7 @@ use std::collections::{HashMap, HashSet};
 use super::collect::{Declared, SymbolTable, template_text};
 use super::error::{NameError, ServiceError};
 use super::findings::Findings;
-use super::program::Module;
+use super::module::Module;
 use super::uses::find_uses;
 use crate::inventory::Inventory;
 use crate::library::is_later_name;

@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use foldhash::HashMap;
 
-use super::program::Module;
+use super::module::Module;
 use super::visibility::{Candidate, Visibility};
 use crate::diagnostic::{Span, Spanned};
 use crate::library::{is_later_name, is_private_name, release_of_name};
@@ -34,6 +34,17 @@ impl<T> Entry<T> {
     fn is_private(&self) -> bool {
         self.is_built_in && is_private_name(&self.module, &self.name)
     }
+}
+
+/// A definition by its index in its symbol table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Definition {
+    Fact(usize),
+    Guard(usize),
+    Verb(usize),
+    Service(usize),
+    Constant(usize),
+    Model(usize),
 }
 
 /// What a name stands for.

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::program::Module;
+use super::module::Module;
 use super::uses::find_uses;
 use crate::inventory::Inventory;
 use crate::library::{RELEASES, RUNBOOKS, is_later_module, release_of_name};

@@ -1,6 +1,6 @@
 //! One run of a schedule, from its beginning to its end, and the resume after it.
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::RefCell;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
@@ -12,110 +12,58 @@ use std::time::Duration;
 use foldhash::HashMap;
 
 use super::baseline_run::BaselineRun;
-use super::control_cluster::ControlCluster;
-use super::ending::{judge_done, judge_ending, judge_habits, would_recover};
+use super::ending::{broken_promise, judge_done, judge_ending, judge_habits, would_recover};
 use super::fault_injector::{Act, Cut, Done, FaultInjector, Known};
 use super::fault_plan::{Point, Schedule};
 use super::invariant::{Broken, Cause};
 use super::promise::Promise;
-use super::promised::Promised;
+use super::scene::{Scene, Start};
 use super::seen::{Listener, Seen};
 use crate::check::conventions::is_host_verb;
-use crate::diagnostic::SourceMap;
-use crate::evaluate::Memo;
-use crate::inventory::NodeSet;
 use crate::journal::{Entry, Event, JournalStore, MemoryPages, Resumption};
-use crate::plan::Plan;
-use crate::run::{
-    Ending, EvaluationCache, JournalOptions, Override, RunEnvironment, RunOptions, RunOutcome, StepCache,
-    run_journaled_in,
-};
-use crate::simulator::{Inspection, PassedOver, SimulatedCluster};
-use crate::transport::{Clock, Io};
+use crate::run::{Ending, JournalOptions, RunEnvironment, RunOutcome, StepCache, run_journaled_in};
+use crate::simulator::{Inspection, PassedOver};
+use crate::transport::{Clock, Io, StepPath};
 
 /// How long it takes until somebody resumes a run.
 const PAUSE: Duration = Duration::from_secs(3600);
 /// How often a run is taken up again before that is called endless.
 const MOST_RESUMES: usize = 4;
 
-/// What is rehearsed: the same for all attempts.
-#[derive(Clone, Copy)]
-pub struct Scene<'s> {
-    /// What is carried out.
-    pub plan: &'s Plan,
-    /// The texts that places are looked up in.
-    pub sources: &'s SourceMap,
-    /// Only these nodes are acted on.
-    pub limit: Option<&'s NodeSet>,
-    /// Guards and findings that are overridden.
-    pub overrides: &'s [Override],
-    /// The shape of the cluster.
-    pub shape: &'s crate::simulator::Shape,
-}
-
 impl Scene<'_> {
-    fn options(&self, start: &Start, step_cache: Option<&Rc<StepCache>>) -> RunOptions {
-        RunOptions {
-            memo: Some(Rc::clone(&start.memo)),
-            evaluation_cache: start.evaluation_cache.clone(),
-            step_cache: step_cache.cloned(),
-            limit: self.limit.cloned(),
-            overrides: self.overrides.to_vec(),
-            ..RunOptions::default()
-        }
-    }
-
-    /// What the attempts of a worker begin with.
-    pub(super) fn start(&self) -> Start {
-        let cluster = SimulatedCluster::new(self.shape.clone());
-        cluster.learn(&self.plan.program, &self.plan.inventory);
-        Start {
-            promised: Promised::all_of(self.plan, &cluster),
-            usual: OnceCell::new(),
-            control: ControlCluster::new(&cluster),
-            inspection: cluster.inspect(),
-            cluster,
-            memo: Rc::default(),
-            evaluation_cache: None,
-            baseline: None,
-        }
-    }
-
-    /// The same, with what they share of the baseline run.
+    /// What the attempts of a worker begin with, and what they share of the baseline run.
     pub(super) fn start_with_baseline(self) -> Start {
         let mut start = self.start();
         start.evaluation_cache = Some(Rc::default());
-        start.baseline = BaselineRun::grow(self, &start);
+        start.baseline = run_baseline(self, &start);
         start
     }
 }
 
-/// What all attempts of one worker begin with.
-pub(super) struct Start {
-    pub cluster: SimulatedCluster,
-    /// The state of that cluster.
-    pub inspection: Inspection,
-    /// The same cluster without any run, to compare with.
-    pub control: ControlCluster,
-    /// What the runbook promises.
-    pub promised: Vec<Promised>,
-    /// What held before, and is to hold again after a run; it is asked only where a run ends well.
-    usual: OnceCell<Vec<Promised>>,
-    memo: Rc<Memo>,
-    evaluation_cache: Option<Rc<EvaluationCache>>,
-    /// What they share of the baseline run.
-    pub baseline: Option<BaselineRun>,
-}
-
-impl Start {
-    /// What held before any run, and is to hold after it.
-    pub fn usual(&self, plan: &Plan) -> &[Promised] {
-        self.usual.get_or_init(|| Promised::usual_of(plan, &self.cluster))
-    }
-
-    fn step_cache(&self) -> Option<&Rc<StepCache>> {
-        self.baseline.as_ref().map(|baseline| &baseline.step_cache)
-    }
+/// Runs the runbook without a fault; none if that does not finish.
+fn run_baseline(scene: Scene<'_>, start: &Start) -> Option<BaselineRun> {
+    let listener = Listener::default();
+    let schedule = Schedule::default();
+    let (pages, noted) = (RefCell::<MemoryPages>::default(), RefCell::default());
+    let mut injector = FaultInjector::new(
+        start.cluster.fork(),
+        &schedule,
+        &start.promised,
+        Known::default(),
+        &listener.0,
+    );
+    injector.noted = Some((&pages, &noted));
+    let step_cache = Rc::new(StepCache::default());
+    let AttemptEnd::Ended(_) = walk((scene, start), None, &injector, &pages, listener.clone()) else {
+        return None;
+    };
+    let checkpoints = noted.take();
+    injector.noted = None;
+    let course = injector.course();
+    // A replay of the whole journal fills the step cache.
+    let whole = RefCell::new(pages.borrow().checkpoint_at(&StepPath::default()));
+    walk((scene, start), Some(&step_cache), &injector, &whole, listener);
+    Some(BaselineRun::new(checkpoints, course, step_cache))
 }
 
 /// What came of one run.
@@ -347,15 +295,6 @@ pub(super) fn walk(
             let why = why.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
             AttemptEnd::Failed(why.unwrap_or_default())
         }
-    }
-}
-
-pub(super) fn broken_promise(injector: &FaultInjector<'_>, promise: Promise, why: String) -> Broken {
-    Broken {
-        promise,
-        progress: injector.progress(),
-        why,
-        cluster: injector.cluster.inspect(),
     }
 }
 

@@ -2,9 +2,10 @@
 
 use std::sync::RwLock;
 
-use super::attempt::{Attempt, BaselineResult, Scene, attempt};
+use super::attempt::{Attempt, BaselineResult, attempt};
 use super::fault_injector::Known;
 use super::fault_plan::{Planned, Schedule};
+use super::scene::Scene;
 
 /// How much is shown from where two runs differ.
 const SHOWN: usize = 300;

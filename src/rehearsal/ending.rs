@@ -5,12 +5,12 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::attempt::{Start, broken_promise};
 use super::control_cluster::ControlCluster;
 use super::fault_injector::{Act, Done, FaultInjector};
 use super::invariant::{AFTERMATH, Broken, NOTICE, Progress};
 use super::promise::Promise;
 use super::promised::Promised;
+use super::scene::Start;
 use crate::journal::{DebtKind, Event, EventKind, RunFailureKind, StepResult};
 use crate::report::Ledger;
 use crate::run::Ending;
@@ -376,4 +376,13 @@ fn tells_of(ledger: &Ledger, service: &str, node: &str) -> bool {
 fn was_stopped_last(done: &[Done], service: &str, node: &str) -> bool {
     let is_own = |act: &Act| is_touch(act, service, node) && !act.path.is_cleanup();
     last_act(done, is_own).is_some_and(|(_, is_stop)| is_stop)
+}
+
+pub(super) fn broken_promise(injector: &FaultInjector<'_>, promise: Promise, why: String) -> Broken {
+    Broken {
+        promise,
+        progress: injector.progress(),
+        why,
+        cluster: injector.cluster.inspect(),
+    }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::attempt::{Attempt, BaselineResult, Scene, Start, attempt};
+use super::attempt::{Attempt, BaselineResult, attempt};
 use super::coverage::Coverage;
 use super::fault_injector::Known;
 use super::fault_plan::{Crossing, Planned, Point, Schedule};
@@ -11,6 +11,7 @@ use super::finding::Finding;
 use super::focus::{Focus, divide};
 use super::invariant::{Broken, Progress};
 use super::promise::Promise;
+use super::scene::{Scene, Start};
 use super::search::{Effort, Progressing, Search, Tally, on_large_stack};
 use super::shrink::shrink;
 use super::story::tell_attempt;

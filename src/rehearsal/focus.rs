@@ -5,9 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::attempt::{Attempt, Scene};
+use super::attempt::Attempt;
 use super::fault_plan::{Crossing, FaultKind, Point};
 use super::invariant::AFTERMATH;
+use super::scene::Scene;
 use crate::guard::Budget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::simulator::SimulatedCluster;

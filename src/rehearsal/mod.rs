@@ -21,6 +21,7 @@ mod invariant;
 mod place;
 mod promise;
 mod promised;
+mod scene;
 mod search;
 mod seen;
 mod shrink;
@@ -28,7 +29,6 @@ mod story;
 
 #[doc(hidden)]
 pub use crate::renamed::rehearsal::*;
-pub use attempt::Scene;
 pub use comparison::compare_with_baseline;
 pub use coverage::Coverage;
 pub use error::RehearsalError;
@@ -36,6 +36,7 @@ pub use explore::{Rehearsal, Replay, rehearse_plan, replay_schedule};
 pub use fault_plan::{FaultKind, Planned, Schedule, ScheduleError};
 pub use finding::{Finding, StoryLine};
 pub use promise::Promise;
+pub use scene::Scene;
 pub use search::{Effort, Progressing};
 pub use story::{
     describe_coverage, describe_passed_over, tell_finding, write_coverage_json, write_finding_json,

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use super::attempt::{Attempt, Scene};
+use super::attempt::Attempt;
 use super::coverage::{place_of, span_of};
 use super::promise::Promise;
 use super::promised::describe_promise;
+use super::scene::Scene;
 use crate::diagnostic::Span;
 use crate::journal::{Event, EventKind, RunFailure, StepResult};
 use crate::plan::{PathParts, Plan, Step, StepKind, identify_step};

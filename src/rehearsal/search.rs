@@ -10,12 +10,13 @@ use std::time::Duration;
 
 use foldhash::quality::FixedState;
 
-use super::attempt::{Attempt, BaselineResult, Scene, Start, attempt};
+use super::attempt::{Attempt, BaselineResult, attempt};
 use super::coverage::Coverage;
 use super::elsewhere::is_same_at_next;
 use super::fault_injector::Known;
 use super::fault_plan::{FaultKind, Planned, Point, Schedule};
 use super::focus::Focus;
+use super::scene::{Scene, Start};
 use crate::transport::{Clock, SystemClock};
 
 /// The stack of a worker: scripts nest, and a walk recurses into them.

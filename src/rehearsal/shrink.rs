@@ -1,8 +1,9 @@
 //! The shortest schedule that breaks the same promise.
 
-use super::attempt::{Attempt, BaselineResult, Scene, Start, attempt};
+use super::attempt::{Attempt, BaselineResult, attempt};
 use super::fault_injector::Known;
 use super::fault_plan::Schedule;
+use super::scene::{Scene, Start};
 
 /// Leaves out one fault after the other, as long as the same promise breaks.
 pub(super) fn shrink(

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::attempt::{Attempt, Scene};
+use super::attempt::Attempt;
 use super::cause::explain;
 use super::coverage::Coverage;
 use super::error::RehearsalError;
@@ -14,6 +14,7 @@ use super::fault_plan::{Crossing, FaultKind, Point, Schedule};
 use super::finding::{Finding, StoryLine};
 use super::place::{find_failed_step, find_failure, find_place, find_promise};
 use super::promise::Promise;
+use super::scene::Scene;
 use crate::diagnostic::{SourceMap, keep_on_one_row};
 use crate::journal::{Event, EventKind, RunFailureKind, StepResult};
 use crate::simulator::pstorage::harm::describe_storage;

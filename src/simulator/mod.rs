@@ -17,6 +17,7 @@ pub(crate) mod pstorage;
 mod shape;
 mod shell;
 mod sight;
+mod task;
 mod tools;
 mod virtual_clock;
 mod world;

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::assumed::is_beyond_model;
-use super::command::{Progress, Task};
 use super::model::Models;
+use super::task::{Progress, Task};
 use super::tools::copies::LOOK;
 use super::tools::transfers::{self, FILES};
 use super::tools::trees::TREE;

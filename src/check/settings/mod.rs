@@ -15,7 +15,7 @@ pub(crate) use unit::UnitDefinition;
 
 use super::collect::{Declared, read_type, template_text};
 use super::findings::Findings;
-use super::program::Module;
+use super::module::Module;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::inventory::{GivenSetting, Inventory, MEMBER_NAME, NodeName, SettingValue, secret_variable};
 use crate::messages;

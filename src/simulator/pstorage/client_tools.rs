@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
 
 /// Runs `shaman [-c CLUSTER] join|leave|stat|get-config`.

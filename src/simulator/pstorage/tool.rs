@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::format;
 use super::servers::ChunkServer;
-use crate::simulator::command::{Progress, Task, complain, print};
+use crate::simulator::task::{Progress, Task, complain, print};
 use crate::simulator::world::World;
 use crate::value::read_ratio;
 

@@ -2,7 +2,7 @@
 
 use regex::{Captures, Regex, RegexBuilder};
 
-use crate::simulator::command::{Progress, Task, print, quiet};
+use crate::simulator::task::{Progress, Task, print, quiet};
 use crate::simulator::world::World;
 
 /// Here lie the data of services, devices, and the system itself. What a change there does, nobody can say.

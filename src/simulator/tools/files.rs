@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::tools::copies::read_real;
 use crate::simulator::tools::edits::is_disposable;
 use crate::simulator::tools::trees::read_archive;

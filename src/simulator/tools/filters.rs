@@ -2,7 +2,7 @@
 
 use regex::{Regex, RegexBuilder};
 
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::transport::Outcome;
 
 /// Programs that answer at once.

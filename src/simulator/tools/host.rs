@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
 use crate::simulator::fault::Fault;
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::tools::files;
 use crate::simulator::world::{Host, World};
 use crate::transport::Outcome;

@@ -1,7 +1,7 @@
 //! Network interfaces. All nodes are in one network, and a node has one way into it.
 
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
 use crate::simulator::fault::Fault;
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
 
 /// Runs `ip`, `ifup`, `ifdown` or `ifconfig`.

@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use crate::simulator::command::{Progress, Task, print, quiet};
 use crate::simulator::pstorage::metadata::read_version;
+use crate::simulator::task::{Progress, Task, print, quiet};
 use crate::simulator::world::World;
 use crate::transport::Outcome;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::tools::host;
 use crate::simulator::world::{Host, World, is_modelled, process_of};
 use crate::transport::Outcome;

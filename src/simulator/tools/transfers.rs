@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::copies::{compare, hash};
 use super::trees;
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
 
 /// The name by which the module calls its programs.

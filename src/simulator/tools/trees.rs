@@ -7,7 +7,7 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 
 use super::copies::{compare, hash, read_real};
-use crate::simulator::command::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::{Host, World};
 
 /// The name by which the module `files` calls what it does with folders.

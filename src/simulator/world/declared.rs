@@ -5,7 +5,8 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use super::host::Host;
-use super::service::{ServiceState, is_modelled};
+use super::known_services::is_modelled;
+use super::service::ServiceState;
 use super::state::World;
 use crate::inventory::NodeSet;
 

@@ -2,20 +2,8 @@
 
 use std::time::Duration;
 
+use super::known_services::{needs_mount, process_of};
 use super::state::World;
-
-/// A service known to the simulated nodes: name, process, and whether it lives on the cluster's mount.
-const SERVICES: [(&str, &str, bool); 9] = [
-    ("pstorage-mdsd", "mdsd", false),
-    ("pstorage-csd", "csd", false),
-    ("pstorage-fs", "pstorage-mount", false),
-    ("pstorage-iscsi", "pstorage-iscsid", true),
-    ("vz", "vzmond", true),
-    ("parallels-server", "prl_disp_service", true),
-    ("shaman", "shamand", true),
-    ("pvaagent", "pvaagent", false),
-    ("pvapp", "pvapp", false),
-];
 
 /// A service installed on a node.
 #[derive(Debug, Clone, Default)]
@@ -38,23 +26,6 @@ pub(in crate::simulator) struct ServiceState {
     pub is_up: bool,
     /// When it was last up; none: long ago.
     pub last_up: Option<Duration>,
-}
-
-/// The process that a service runs as.
-pub(in crate::simulator) fn process_of(service: &str) -> &str {
-    SERVICES
-        .iter()
-        .find(|(name, ..)| *name == service)
-        .map_or(service, |(_, process, _)| process)
-}
-
-/// Whether this simulation knows what a service does.
-pub(in crate::simulator) fn is_modelled(service: &str) -> bool {
-    SERVICES.iter().any(|(name, ..)| *name == service)
-}
-
-fn needs_mount(service: &str) -> bool {
-    SERVICES.iter().any(|(name, _, needs)| *name == service && *needs)
 }
 
 impl super::host::Host {
