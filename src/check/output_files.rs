@@ -125,10 +125,7 @@ pub(super) fn find_overwritten_in_loops(root: &dyn Tree) -> Vec<Span> {
 /// Whether something here names a file other than to save to it.
 fn may_read(tree: &dyn Tree, file: &str) -> bool {
     let saves = find_all::<CommandCall>(tree).into_iter().filter_map(saved_file);
-    let is_matched = |word: &str| {
-        word.split_once('*')
-            .is_some_and(|it| file.starts_with(it.0) && file.ends_with(it.1))
-    };
+    let is_matched = |word: &str| word.contains('*') && crate::inventory::matches_glob(word, file);
     let texts = find_all::<Expression>(tree).into_iter().filter_map(file_name);
     texts
         .filter(|it| {

@@ -1,5 +1,6 @@
 //! The commands that `stands for "…"` means, as a few words that must occur in them.
 
+use crate::inventory::{Wildcard, patterns_overlap, read_glob};
 use crate::shell::{is_mark, managed, operands, own_name};
 use crate::syntax::{Template, TemplatePart};
 
@@ -234,55 +235,16 @@ pub(crate) fn meet(one: &str, other: &str) -> bool {
     if one.len().max(other.len()) > LONGEST_WORD {
         return false;
     }
-    let (one, other) = (read_pattern(one), read_pattern(other));
-    // Whether what is left of `one` from here meets what is left of `other` from each place.
-    let mut below = vec![false; other.len() + 1];
-    below[other.len()] = true;
-    for place in (0..other.len()).rev() {
-        below[place] = below[place + 1] && other[place] == Letter::Any;
-    }
-    for letter in one.iter().rev() {
-        let mut row = vec![false; other.len() + 1];
-        row[other.len()] = *letter == Letter::Any && below[other.len()];
-        for place in (0..other.len()).rev() {
-            row[place] = match (letter, &other[place]) {
-                (Letter::Any, _) => below[place] || row[place + 1],
-                (_, Letter::Any) => row[place + 1] || below[place],
-                (Letter::One, Letter::One) => below[place + 1],
-                (Letter::One, Letter::Is(letter)) | (Letter::Is(letter), Letter::One) => {
-                    !is_mark(*letter) && below[place + 1]
-                }
-                (Letter::Is(one), Letter::Is(other)) => one == other && !is_mark(*one) && below[place + 1],
-            };
-        }
-        below = row;
-    }
-    below[0]
-}
-
-#[derive(Debug, PartialEq, Eq)]
-enum Letter {
-    Any,
-    One,
-    Is(char),
-}
-
-fn read_pattern(text: &str) -> Vec<Letter> {
-    let mut letters = Vec::with_capacity(text.len());
-    let mut rest = text.chars();
-    while let Some(letter) = rest.next() {
-        letters.push(match letter {
-            '*' => Letter::Any,
-            '?' => Letter::One,
-            '[' if rest.as_str().contains(']') => {
-                let length = rest.as_str().find(']').map_or(0, |end| end + 1);
-                rest = rest.as_str()[length..].chars();
-                Letter::One
-            }
-            letter => Letter::Is(letter),
+    let read = |pattern: &str| {
+        let positions = read_glob(pattern).into_iter().map(|position| match position {
+            Wildcard::Literal(letter) if is_mark(letter) => Wildcard::Unknown,
+            // Shells differ on classes, and a guard must not miss a match.
+            Wildcard::Class { .. } => Wildcard::One,
+            other => other,
         });
-    }
-    letters
+        positions.collect::<Vec<_>>()
+    };
+    patterns_overlap(&read(one), &read(other))
 }
 
 #[cfg(test)]

@@ -39,5 +39,5 @@ pub use read::{Found, Surroundings, read_inventory, read_inventory_at};
 pub(crate) use secrets::{InventorySecrets, MASK, form_of, old_name};
 pub(crate) use variables::keep_variables_shared;
 pub(crate) use variables::{plain_name, written_name};
-pub(crate) use wildcard::matches_pattern;
+pub(crate) use wildcard::{Wildcard, matches_glob, matches_pattern, patterns_overlap, read_glob};
 pub use written::{Names, ReadSet};

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use super::copies::{compare, hash};
 use super::trees;
+use crate::inventory::matches_glob;
 use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
 
@@ -151,23 +152,14 @@ fn find(world: &World, host: usize, path: &str, is_pattern: bool) -> Progress {
         return print(describe(path, path.rsplit('/').next().unwrap_or(path)));
     };
     let fixed = path[..wild].rfind('/').map_or(0, |at| at + 1);
-    let mut pattern = regex::escape(path);
-    for (wildcard, meaning) in [
-        (r"\*", "[^/]*"),
-        (r"\?", "[^/]"),
-        (r"\[!", "[^"),
-        (r"\[", "["),
-        (r"\]", "]"),
-        (r"\-", "-"),
-    ] {
-        pattern = pattern.replace(wildcard, meaning);
-    }
-    let pattern = regex::Regex::new(&format!("^{pattern}$"));
     let node = &world.hosts[host];
     let known: BTreeSet<&String> = node.files.keys().chain(&node.directories).collect();
-    let found = known
-        .into_iter()
-        .filter(|it| pattern.as_ref().is_ok_and(|pattern| pattern.is_match(it)));
+    // No wildcard matches a `/`.
+    let found = known.into_iter().filter(|it| {
+        let mut pairs = path.split('/').zip(it.split('/'));
+        path.matches('/').count() == it.matches('/').count()
+            && pairs.all(|(pattern, name)| matches_glob(pattern, name))
+    });
     let found: Vec<String> = found.map(|it| describe(it, &it[fixed..])).collect();
     match found.is_empty() {
         true => complain(1, format!("no file matches {path}")),
