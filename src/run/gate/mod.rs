@@ -34,7 +34,7 @@
 //!
 //! The checker, the expanded script and the judge of a rehearsal keep their own versions: they work without a cluster,
 //! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them, and
-//! `tests/integration/way_back.rs` holds the run and the script to the files of a stand-in for systemd.
+//! `tests/integration/run/way_back.rs` holds the run and the script to the files of a stand-in for systemd.
 
 pub(super) mod absence;
 mod at_risk;

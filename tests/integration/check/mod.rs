@@ -1,0 +1,5 @@
+//! What `check` finds, and how it says so.
+
+mod effects;
+mod first_drafts;
+mod golden;

@@ -1,0 +1,11 @@
+//! The standard modules and the shipped runbooks.
+
+mod facts;
+mod failing_commands;
+mod failing_programs;
+mod limit;
+mod own_services;
+mod packages;
+mod patch_night;
+mod storage_layout;
+mod transfers;

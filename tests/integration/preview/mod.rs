@@ -1,0 +1,5 @@
+//! `quorate plan`, and the script of its commands.
+
+mod agreement;
+pub mod plan;
+mod plan_script;

@@ -1,0 +1,3 @@
+//! Rehearsals of faulty runbooks; the test `rehearsal` has more.
+
+mod mistakes;

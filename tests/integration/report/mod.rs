@@ -1,0 +1,4 @@
+//! What a run shows, live and afterwards.
+
+mod show;
+mod terminal;

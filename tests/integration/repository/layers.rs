@@ -1,0 +1,137 @@
+//! Which module may import which, and where outside libraries are used.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use regex::Regex;
+
+use super::sources::{product_code, sources};
+use crate::support::{files_below, root};
+
+/// The modules from the ground up; each imports only those before it.
+const LAYERS: &str = "lazy_regex diagnostic messages inventory value syntax library shell guard check evaluate plan preview expand \
+    complete transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli renamed";
+
+/// Fails for each line of the product that has `pattern` in a file for which it `is_forbidden`.
+#[track_caller]
+fn forbid(pattern: &str, is_forbidden: impl Fn(&str) -> bool) {
+    static CODE: std::sync::LazyLock<BTreeMap<String, String>> = std::sync::LazyLock::new(product_code);
+    let pattern = Regex::new(&format!(r"(^|[^A-Za-z0-9_:$])({pattern})")).expect("it is a pattern");
+    let files = CODE.iter().filter(|(file, _)| is_forbidden(file));
+    let found = files.filter_map(|(file, text)| Some(format!("src/{file}: {}", &pattern.captures(text)?[2])));
+    assert_eq!(found.collect::<Vec<_>>(), [""; 0]);
+}
+
+fn layer_of(file: &str) -> usize {
+    let module = file.split(['/', '.']).next().unwrap_or_default();
+    let mut layers = LAYERS.split(' ').chain(["lib", "main"]);
+    layers
+        .position(|layer| layer == module)
+        .expect("each module is in LAYERS")
+}
+
+#[test]
+fn imports_go_downwards() {
+    for (index, layer) in LAYERS.split(' ').enumerate() {
+        forbid(&format!(r"crate::(\{{[\w\s,:]*)?{layer}\b"), |file| {
+            layer_of(file) < index
+        });
+    }
+    forbid("crate::(check|evaluate)", |file| file.starts_with("transport/"));
+}
+
+#[test]
+fn outside_libraries_stay_home() {
+    for line in include_str!("../../data/library_homes.txt").lines() {
+        let (used, places) = line.split_once(" => ").expect("a pattern and its files");
+        forbid(used, |file| !places.split(' ').any(|place| file.contains(place)));
+    }
+}
+
+#[test]
+fn pure_modules_touch_nothing_outside() {
+    let outside = r"(std::(process|net|thread|env)|SystemTime|async)\b";
+    forbid(outside, |file| layer_of(file) < layer_of("transport"));
+}
+
+/// `println!` panics once the terminal is gone; `say!` does not.
+#[test]
+fn the_prompt_survives_its_terminal() {
+    forbid("print(ln)?!", |file| file.starts_with("repl/"));
+}
+
+#[test]
+fn the_binary_embeds_no_test_data() {
+    forbid("tests/", |file| file != "library/samples.rs");
+}
+
+#[test]
+fn files_are_short_and_modules_are_described() {
+    for (file, text) in sources(&["rs"]) {
+        assert!(text.lines().count() <= 600, "src/{file} is too long");
+        let is_top = matches!(file.split_once('/'), Some((_, "mod.rs")));
+        assert!(!is_top || text.starts_with("//!"), "src/{file} lacks a `//!`");
+    }
+}
+
+/// A type must not get round the limit on files by opening one more `impl`. The numbers may only shrink.
+#[test]
+fn types_spread_over_few_files() {
+    let opening = Regex::new(r"(?m)^impl(?:<[^>]*>)? (\w+)(?:<[^>]*>)? \{").expect("it is a pattern");
+    let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+    for (file, text) in product_code() {
+        for found in opening.captures_iter(&text) {
+            files.entry(found[1].to_owned()).or_default().insert(file.clone());
+        }
+    }
+    let listed = include_str!("../../data/files_per_type.txt")
+        .lines()
+        .filter_map(|line| line.split_once(' '));
+    let listed: BTreeMap<&str, usize> = listed
+        .map(|(name, most)| (name, most.parse().expect("a number")))
+        .collect();
+    let wide = files
+        .iter()
+        .filter(|(name, files)| files.len() > 5 && *name != "Executor");
+    assert_eq!(
+        BTreeMap::from_iter(wide.map(|(name, files)| (name.as_str(), files.len()))),
+        listed
+    );
+}
+
+/// Each kind of step adds to the executor, so its files say little. A part with state of its own must be a type.
+#[test]
+fn executor_has_few_methods() {
+    let block = Regex::new(r"(?ms)^impl(?:<[^>]*>)? Executor<[^>]*> \{$.*?^\}").expect("it is a pattern");
+    let method = Regex::new(r"(?m)^    (pub\S*( crate::\S+)? )?(async )?fn ").expect("it is a pattern");
+    let code = product_code();
+    let blocks = code.values().flat_map(|text| block.find_iter(text));
+    let count: usize = blocks.map(|it| method.find_iter(it.as_str()).count()).sum();
+    assert!((100..=200).contains(&count), "{count}");
+}
+
+#[test]
+fn each_file_of_tests_is_run() {
+    for file in files_below(&root().join("tests/integration")) {
+        let module = if file.ends_with("mod.rs") {
+            file.parent().expect("a folder")
+        } else {
+            &file
+        };
+        let (folder, name) = (
+            module.parent().expect("a folder"),
+            module.file_stem().expect("a name"),
+        );
+        let parents = [
+            folder.join("mod.rs"),
+            folder.join("main.rs"),
+            folder.with_extension("rs"),
+        ];
+        let mut texts = parents.iter().filter_map(|it| std::fs::read_to_string(it).ok());
+        let line = format!("mod {};", name.display());
+        assert!(
+            name == "main" || texts.any(|it| it.contains(&line)),
+            "{}",
+            file.display()
+        );
+    }
+}

@@ -1,0 +1,9 @@
+//! The manual, the structure of the source, and the released Rust paths.
+
+mod docs;
+mod file_cycles;
+mod findings;
+mod layers;
+mod messages;
+mod released_paths;
+mod sources;
