@@ -1,6 +1,5 @@
 //! Whose text a statement is. Trust follows the file, never a name: anybody can call a runbook `etcd`.
 
-use super::module::Module;
 use super::program::Program;
 use crate::diagnostic::Span;
 use crate::syntax::{Template, TemplatePart};

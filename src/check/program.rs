@@ -11,7 +11,7 @@ use super::settings::Settings;
 use crate::diagnostic::{Span, Spanned};
 use crate::guard::Budget;
 use crate::inventory::Inventory;
-use crate::syntax::{Block, Expression, GuardCall, Script, Template, Test, Variable};
+use crate::syntax::{Block, Expression, GuardCall, Template, Test, Variable};
 use crate::value::{Placement, Type};
 
 /// A script whose names, types, effects and safety are settled.

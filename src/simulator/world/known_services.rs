@@ -1,7 +1,7 @@
 //! The services that the simulator models itself.
 
 /// A service known to the simulated nodes: name, process, and whether it lives on the cluster's mount.
-const SERVICES: [(&str, &str, bool); 9] = [
+pub(super) const SERVICES: [(&str, &str, bool); 9] = [
     ("pstorage-mdsd", "mdsd", false),
     ("pstorage-csd", "csd", false),
     ("pstorage-fs", "pstorage-mount", false),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::known_services::{needs_mount, process_of};
+use super::known_services::{SERVICES, needs_mount, process_of};
 use super::state::World;
 
 /// A service installed on a node.
