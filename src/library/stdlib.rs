@@ -58,5 +58,5 @@ pub(crate) fn modules_declaring(kind: &str, name: &str) -> Vec<&'static str> {
 
 /// Whether only its own standard module sees a name. A stand-in for the plain listing lacks the checks of a run.
 pub(crate) fn is_private_name(module: &str, name: &str) -> bool {
-    name.starts_with("by-hand-") && stdlib(module).is_some()
+    (name.starts_with('_') || name.starts_with("by-hand-")) && stdlib(module).is_some()
 }

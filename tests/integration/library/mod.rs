@@ -7,5 +7,6 @@ mod limit;
 mod own_services;
 mod packages;
 mod patch_night;
+mod private_names;
 mod storage_layout;
 mod transfers;
