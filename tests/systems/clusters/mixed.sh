@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # `bed` shares these
 # The hosts of a night of `campaign`: the servers of fleet.sh, on the hosts that $BED_LAYOUT gives them. `app` is a service
-# that no module knows. Each host has a small disk of its own, so that it can run full.
+# that no module knows; the layout may say that it runs behind a `socket`, as a `user`'s unit, or with a `second-network`.
+# Each host has a small disk of its own, so that it can run full.
 
 # shellcheck source-path=SCRIPTDIR source=fleet.sh
 . "$bed_home/clusters/fleet.sh"
@@ -68,19 +69,70 @@ configure() {
 }
 
 configure_app() {
+    local folder=/etc/systemd/system target=multi-user.target
     echo greeting=old >/etc/app.conf
-    printf '%s\n' '[Service]' ExecStart=/usr/bin/app '[Install]' WantedBy=multi-user.target >/etc/systemd/system/app.service
-    systemctl enable --now app
-    printf '%s\n' "systemctl restart $(units | xargs)" "touch \"/var/lib/deployed\$1\"" >/opt/deploy.sh
+    if has user; then
+        useradd --create-home --uid 1500 shop
+        folder=/home/shop/.config/systemd/user target=default.target
+        mkdir -p $folder
+    fi
+    printf '%s\n' '[Service]' ExecStart=/usr/bin/app '[Install]' WantedBy=$target >$folder/app.service
+    among second-network configure_second_network
+    if has user; then
+        chown -R shop /home/shop
+        loginctl enable-linger shop
+        await appctl enable --now app
+    elif has socket; then
+        printf '%s\n' '[Socket]' ListenStream=8080 '[Install]' WantedBy=sockets.target >$folder/app.socket
+        systemctl enable --now app.socket
+    else
+        systemctl enable --now app
+    fi
+    echo "$(app_manager) restart app" >/opt/restart-app.sh
+    {
+        echo "systemctl restart $(units | xargs)"
+        ! has user || cat /opt/restart-app.sh
+        echo "touch \"/var/lib/deployed\$1\""
+    } >/opt/deploy.sh
 }
 
+configure_second_network() {
+    printf '%s\n' 'ip link add st0 up type veth peer name st1' 'ip link set st1 up' \
+        "ip address add 10.88.0.${name#n}/24 dev st0" >/etc/storage-network.sh
+    printf '%s\n' '[Unit]' Before=app.service '[Service]' Type=oneshot RemainAfterExit=yes \
+        'ExecStart=sh -e /etc/storage-network.sh' '[Install]' WantedBy=multi-user.target \
+        >/etc/systemd/system/storage-network.service
+    systemctl enable --now storage-network
+}
+
+app_manager() {
+    if has user; then echo 'sudo -u shop XDG_RUNTIME_DIR=/run/user/1500 systemctl --user'; else echo systemctl; fi
+}
+
+appctl() { $(app_manager) "$@"; }
+
+# The system's units.
 units() {
     local system
-    for system in etcd patroni nginx haproxy app; do ! has $system || echo $system; done
+    for system in etcd patroni nginx haproxy; do ! has $system || echo $system; done
+    ! has app || has user || echo app
     ! has redis || echo redis-{server,sentinel}
 }
 
-ask_app() { timeout 2 cat </dev/tcp/127.0.0.1/8080; }
+ask_app() { curl -fsS -m 4 127.0.0.1:8080; }
+
+# What an operator does on a host that has a bad release of app, or on which it does not work.
+repair_app() {
+    if grep -q '^FLAW = "[a-z]' /usr/bin/app; then
+        dpkg --install /media/servers/app.deb
+    elif ! grep -q ^flaw= /etc/app.conf && ask_app; then
+        return
+    fi
+    sed -i /^flaw=/d /etc/app.conf
+    appctl reset-failed
+    ! has socket || systemctl start app.socket
+    appctl restart app
+}
 
 healthy() {
     among app ask_app && among nginx healthy_web && among haproxy healthy_balancer &&
@@ -99,16 +151,19 @@ healthy_balancer() { ! pools | grep -v ' UP$' && ask_alertmanager config show; }
 facts() {
     local unit process
     echo "boot $(cat /proc/sys/kernel/random/boot_id)"
-    for unit in $(units) ssh; do
-        systemctl show -p ActiveState -p InvocationID -p NRestarts "$unit" | sed "s/^/$unit./; s/=/ /"
-    done
-    ! has app || echo "app.answer $(ask_app 2>/dev/null)"
     if has app; then
+        # The question comes first: it starts an application that waits behind its socket.
+        echo "app.answer $(ask_app 2>/dev/null)"
+        appctl show -p ActiveState -p InvocationID -p NRestarts app | sed 's/^/app./; s/=/ /'
         # The id is that of "Main process exited".
         journalctl -qb -o short-unix UNIT=app.service MESSAGE_ID=98e322203f7a4ed290d09fe03c09fe15 |
             awk 'NR == 1 { print "app.crashed", $1 }'
-        [ "$(systemctl show -p NeedDaemonReload --value app)" = no ] || echo app.stale yes
+        [ "$(appctl show -p NeedDaemonReload --value app)" != yes ] || echo app.stale yes
     fi
+    for unit in $(units | grep -vx app) ssh; do
+        systemctl show -p ActiveState -p InvocationID -p NRestarts "$unit" | sed "s/^/$unit./; s/=/ /"
+    done
+    ! has second-network || ip -o address show up | grep -q ' 10.88.0.' || echo 'broken the second network is down'
     ! has nginx || healthy_web 2>/dev/null || echo 'broken nginx does not answer'
     [ ! -d /srv/uploads ] || mountpoint -q /srv/uploads || echo 'broken /srv/uploads is not mounted'
     [ ! -e /var/lib/deployed ] || echo deployed yes

@@ -42,7 +42,7 @@ END
     reset_packages
 }
 
-healthy() { timeout 2 cat </dev/tcp/127.0.0.1/8080; }
+healthy() { timeout 2 bash -c 'exec 3<>/dev/tcp/127.0.0.1/8080 && echo GET / >&3 && cat <&3'; }
 
 # package NAME VERSION [LINE…]: the lines go into its specification, before the sections.
 package() {

@@ -4,7 +4,8 @@ from dataclasses import dataclass, fields
 from random import Random
 from typing import TypeVar
 
-from .faults import FAULTS, JOBS, KNOWN, REPORTED, USUAL
+from .faults import APPLICATIONS, FAULTS, JOBS, KNOWN, RELEASES, REPORTED, SYSTEM_UNITS, USUAL
+from .runbook import STYLES, SURROUNDINGS, WAYS, ways_for
 
 Choice = TypeVar("Choice")
 Words = tuple[str, ...]
@@ -24,9 +25,13 @@ class Night:
     patroni: Words
     redis: Words
     nginx: Words
-    # Any of `password`, `bastion`, `not-enabled`, `terminal`, and `lacks-host` or `host-gone` for a stale inventory.
+    application: Words
+    # Any of `password`, `bastion`, `not-enabled`, `terminal`, `health-check` for a `works` in the inventory, and
+    # `lacks-host` or `host-gone` for a stale one.
     traits: Words
     job: Words
+    # For the job `own`: a way down, a style, and what surrounds it.
+    runbook: Words
     # The system to restart, or the updates beside `app`.
     subject: Words
     limit: Words
@@ -49,10 +54,24 @@ class Night:
         return tuple(sorted({*self.etcd, *self.redis, *self.nginx}))
 
     @property
+    def is_expanded(self) -> bool:
+        return self.job == ("script",) or "expanded" in self.runbook
+
+    @property
+    def restarts_system(self) -> bool:
+        return self.job[0] in ("restart", "script") or "with-member" in self.runbook
+
+    @property
+    def installs_packages(self) -> bool:
+        return self.job == ("patch",) or "install" in self.runbook
+
+    @property
     def layout(self) -> dict[str, Words]:
         systems = {name: getattr(self, name) for name in (*STORES, "nginx")}
         others = ("gw1",) * ("bastion" in self.traits) + ("n9",) * ("host-gone" in self.traits)
         systems.update(app=self.servers, haproxy=("lb1",) if self.nginx else (), ssh=self.servers + others)
+        if self.application != ("service",):
+            systems[self.application[0]] = self.servers
         return {name: hosts for name, hosts in systems.items() if hosts}
 
 
@@ -76,9 +95,21 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
             raise ValueError(f"{name} must be one of {', '.join(known)}")
         return chosen[0]
 
-    family = pick("family", [["none"]] * 3 + [list(USUAL)] * 5 + [[*KNOWN, *REPORTED]] * 2)
+    family = pick("family", [["none"]] * 3 + [list(USUAL)] * 3 + [list(RELEASES)] * 4 + [[*KNOWN, *REPORTED]] * 2)
     fault = FAULTS[word("fault", family, tuple(FAULTS))]
-    job = word("job", fault.jobs, JOBS)
+    job = word("job", fault.jobs + ("own",) * 4 * (fault.jobs == JOBS), JOBS)
+    application = word("application", [it for it in fault.applications if (it, job) != ("user", "copy")], APPLICATIONS)
+
+    ways = ["reboot"] if parts["fault"] == ("lost-link",) else ways_for(application)
+    surroundings = Random(f"{seed} surroundings").sample(SURROUNDINGS, pick("depth", [0, 1, 1, 2, 2, 3]))
+    drawn = (pick("way", ways), pick("style", STYLES), *surroundings)
+    runbook = parts.setdefault("runbook", drawn if job == "own" else ())
+    if job == "own" and not (len(runbook) > 1 and runbook[0] in WAYS and runbook[1] in STYLES):
+        raise ValueError(f"a runbook begins with one of {', '.join(WAYS)}, and one of {', '.join(STYLES)}")
+    if unknown := set(runbook[2:]) - set(SURROUNDINGS):
+        raise ValueError(f"`{min(unknown)}` is none of {', '.join(SURROUNDINGS)}")
+    is_expanded = job == "script" or "expanded" in runbook
+    restarts_system = job in ("restart", "script") or "with-member" in runbook
 
     systems = {*some("systems", {"etcd": 0.5, "redis": 0.4, "patroni": 0.15, "nginx": 0.5})}
     systems |= {fault.needs.replace("haproxy", "nginx")} - {"", "ssh"}
@@ -89,18 +120,28 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
     present = [system for system in (*STORES, "nginx") if parts[system]]
     servers = sorted({host for system in present for host in parts[system]})
 
-    traits = some("traits", {"password": 0.2, "bastion": 0.25, "not-enabled": 0.3, "terminal": 0.4})
+    traits = some("traits", {
+        # An expanded script cannot ask for a password.
+        "password": 0 if is_expanded else 0.2,
+        "bastion": 0.25,
+        # After a reboot, only a run starts what was not enabled.
+        "not-enabled": 0.3 if application in SYSTEM_UNITS and "expanded" not in runbook else 0,
+        "terminal": 0.4,
+        # `init` finds the health check of a plain unit itself.
+        "health-check": 1 if fault.flaw == "answers-500" and application not in SYSTEM_UNITS else 0.3,
+    })
     traits += pick("stale", [()] * 10 + [("lacks-host",), ("host-gone",)])
-    # An expanded script cannot ask for a password.
-    parts.setdefault("traits", tuple(it for it in traits if (it, job) != ("password", "script")))
+    parts.setdefault("traits", traits)
 
     if job == "patch":
         updates = some("updates", {"kernel": 0.5, "libssl3": 0.3, "servers": 0.5})
-        parts.setdefault("subject", tuple(sorted({*updates, *(["kernel"] if parts["fault"][0] in KNOWN else [])})))
+        # Only a reboot brings a user's unit to its new release.
+        needs_reboot = parts["fault"][0] in (*KNOWN, "lost-link") or (fault.flaw and application == "user")
+        parts.setdefault("subject", tuple(sorted({*updates, *(["kernel"] if needs_reboot else [])})))
     else:
         restarted = [fault.needs] if fault.needs in present else present
-        parts.setdefault("subject", (pick("subject", restarted),) if job in ("restart", "script") else ())
-    targets = parts[parts["subject"][0]] if job in ("restart", "script") else servers
+        parts.setdefault("subject", (pick("subject", restarted),) if restarts_system else ())
+    targets = parts[parts["subject"][0]] if restarts_system else servers
     chosen = sorted(Random(f"{seed} limit").sample(list(targets), 2))
     limit = parts.setdefault("limit", pick("limited", [(), (), tuple(chosen)]))
     word("victim", list(limit or targets))
@@ -108,9 +149,9 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
     for name in ("moment", "cue"):
         parts.setdefault(name, (pick(name, "0112"), str(pick(name + " delay", range(4)))))
     parts.setdefault("lasts", () if parts["fault"] == ("never-returns",) else pick("lasts", [(), ("25",), ("45",)]))
-    persons = [it for it in PERSONS if job not in ("take-out", "script") or it not in NEED_A_RUN]
+    persons = [it for it in PERSONS if it not in NEED_A_RUN or not (job == "take-out" or is_expanded)]
     word("person", ["none"] * 5 + persons, ("none", *PERSONS))
     # Only a run with packages has a way back, and a colleague needs the journal for a resume.
-    habits = [it for it in HABITS if it != "goes-back" or parts["fault"] == ("bad-package",)]
+    habits = [it for it in HABITS if it != "goes-back" or (parts["fault"][0], application) == ("bad-package", "service")]
     word("habit", ["resumes"] if parts["person"] == ("colleague-resumes",) else ["resumes", *habits], HABITS)
     return Night(**parts)

@@ -1,9 +1,13 @@
 """What can go wrong in a night, and how a person repairs it."""
 from dataclasses import dataclass
 
-JOBS = ("patch", "reboot", "restart", "copy", "rolling", "take-out", "script")
+JOBS = ("patch", "reboot", "restart", "copy", "rolling", "take-out", "script", "own")
+# How `app` runs.
+APPLICATIONS = ("service", "second-network", "socket", "user")
+SYSTEM_UNITS = APPLICATIONS[:2]
 REBOOTS = ("patch", "reboot")
 RESTARTS_APP = ("patch", "copy", "rolling")
+RELEASING = ("patch", "own", "own", "own")
 RESTARTS_STORES = ("reboot", "restart", "rolling", "script")
 
 
@@ -25,7 +29,10 @@ class Fault:
     no_spare: str = ""
     # What the night's updates are instead of the usual `app`.
     updates: tuple[str, ...] = ()
+    # The flaw of the night's release of `app`: in its package, or in the settings that the job copies.
+    flaw: str = ""
     jobs: tuple[str, ...] = JOBS
+    applications: tuple[str, ...] = APPLICATIONS
     needs: str = ""
 
 
@@ -41,12 +48,9 @@ HOLD_LOCK = "import fcntl, time; file = open('/var/lib/dpkg/lock-frontend', 'w')
 SSH_RULE = "bed run ip rule {} pref 100 ipproto tcp dport 22 blackhole"
 
 USUAL = {
-    "bad-package": Fault(
-        updates=("bad-app",), jobs=("patch",), where="app",
-        repair="systemctl is-active app || { dpkg -i /media/servers/app.deb; systemctl restart app; }",
-    ),
-    # The night writes the file, and corrects it.
-    "bad-file": Fault(jobs=("copy",)),
+    "bad-package": Fault(repair="repair_app", where="app", flaw="cannot-start", jobs=("patch",)),
+    # The night only corrects the file: quorate must have restored the hosts.
+    "bad-file": Fault(flaw="cannot-start", jobs=("copy",), applications=SYSTEM_UNITS),
     "meddling-package": Fault(updates=("app", "meddler"), jobs=("patch",)),
     "package-lock": Fault(
         f'systemd-run -q --unit=fault python3 -c "{HOLD_LOCK}"', "systemctl stop fault || true", sudden=True, jobs=("patch",)
@@ -57,6 +61,19 @@ USUAL = {
     # Unlike `dies`, it is always repaired only after the job has ended.
     "never-returns": Fault("bed kill {host}", "bed boot {host}", sudden=True, takes_down=True, visible=True),
     "ssh-cut": Fault(SSH_RULE.format("add"), SSH_RULE.format("del"), sudden=True),
+}
+
+RELEASES = {
+    "cannot-start": Fault(repair="repair_app", where="app", flaw="cannot-start", jobs=("own",)),
+    "answers-500": Fault(repair="repair_app", where="app", flaw="answers-500", jobs=RELEASING),
+    # Behind a socket, an application may end: the next visitor starts it.
+    "quits": Fault(repair="repair_app", where="app", flaw="quits", jobs=RELEASING, applications=(*SYSTEM_UNITS, "user")),
+    "crashes": Fault(repair="repair_app", where="app", flaw="crashes", jobs=RELEASING),
+    "lost-link": Fault(
+        "sed -i '/address add/s/^/#/' /etc/storage-network.sh",
+        "sed -i 's/^#//' /etc/storage-network.sh; tail -n 1 /etc/storage-network.sh | sed s/' add '/' replace '/ | sh",
+        jobs=(*REBOOTS, "own"), applications=("second-network",),
+    ),
 }
 
 # After each of these, a released version ended with 0.
@@ -95,15 +112,16 @@ REPORTED = {
     ),
     # github.com/Yelp/pgctl/issues/208: the old process keeps the port, and answers for the new one.
     "orphan": Fault(
-        drop_in("app", "KillMode=none", "Restart=always", "RestartSec=3") + RELOAD, NEW_APP, jobs=("copy", "rolling")
+        drop_in("app", "KillMode=none", "Restart=always", "RestartSec=3") + RELOAD, NEW_APP, jobs=("copy", "rolling"),
+        applications=SYSTEM_UNITS,
     ),
     # github.com/kimdre/doco-cd/pull/1695: a service works for a while after each start, and then crashes.
     "late-crash": Fault(
         drop_in("app", "ExecStartPost=sh -c '(sleep 20; kill -9 ${MAINPID}) &'", "Restart=always", "RestartSec=2") + RELOAD,
-        NEW_APP, where="app", jobs=RESTARTS_APP,
+        NEW_APP, where="app", jobs=RESTARTS_APP, applications=SYSTEM_UNITS,
     ),
     # github.com/systemd/systemd/issues/5478: a restart uses the unit as it was before an edit.
-    "unit-not-reloaded": Fault(drop_in("app", "Nice=5"), RELOAD, jobs=("copy",)),
+    "unit-not-reloaded": Fault(drop_in("app", "Nice=5"), RELOAD, jobs=("copy",), applications=SYSTEM_UNITS),
     # github.com/zalando-stups/stups-etcd-cluster/pull/2: a member that never started counts as a voter.
     "phantom-voter": Fault(
         "await ask_etcd member add phantom --peer-urls https://127.0.0.1:23899",
@@ -136,4 +154,4 @@ REPORTED = {
     ),
 }
 
-FAULTS = {"none": Fault(), **USUAL, **KNOWN, **REPORTED}
+FAULTS = {"none": Fault(), **USUAL, **RELEASES, **KNOWN, **REPORTED}

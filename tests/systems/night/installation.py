@@ -30,9 +30,21 @@ def make_inventory(night: Night, bed: Bed, folder: Path, is_stale: bool) -> None
     text = inventory.read_text()
     for system, line in (("redis", 'password = { env = "BED_PASSWORD" }'), ("haproxy", 'return-limit = "30s"')):
         text = text.replace(f"\n[systems.{system}]\n", f"\n[systems.{system}]\n{line}\n")
-    inventory.write_text('reboot-limit = "90s"\n' + text)
-    if Command(bed, folder, ["quorate", "inventory", "show"], "operator", False).finish():
-        # Version 0.3.0 lacks the setting.
-        inventory.write_text(text)
+    limited = 'reboot-limit = "90s"\n' + text
+    checked = with_health_check(limited, sorted(hosts & {*night.servers})) if "health-check" in night.traits else limited
+    # Version 0.4.0 has no health checks, and 0.3.0 no limit.
+    for attempt in (checked, limited, text):
+        inventory.write_text(attempt)
+        if not Command(bed, folder, ["quorate", "inventory", "show"], "operator", False).finish():
+            break
     if is_stale and "host-gone" in night.traits:
         bed("kill", "n9")
+
+
+def with_health_check(inventory: str, hosts: list[str]) -> str:
+    header = "\n[services.app]\n"
+    if header not in inventory:
+        inventory += f'{header}on = "{",".join(hosts)}"\n'
+    elif "\nworks = " in inventory.partition(header)[2].partition("\n[")[0]:
+        return inventory
+    return inventory.replace(header, f'{header}works = "curl -fsS -m 4 localhost:8080"\n')

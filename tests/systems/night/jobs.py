@@ -4,6 +4,8 @@ from pathlib import Path
 
 from .bed import Facts
 from .draw import Night, Words
+from .faults import FAULTS
+from .runbook import write_runbook
 
 UNITS = {"redis": "redis-server"}
 SERVER_PACKAGES = {
@@ -16,7 +18,7 @@ SERVER_PACKAGES = {
 def targets(night: Night) -> Words:
     """The hosts that the job is for. The only balancer is never among them."""
     job = night.job[0]
-    hosts: Words = night.limit or (getattr(night, night.subject[0]) if job in ("restart", "script") else night.servers)
+    hosts: Words = night.limit or (getattr(night, night.subject[0]) if night.restarts_system else night.servers)
     if job in ("patch", "reboot") and "bastion" in night.traits and not night.limit:
         hosts += ("gw1",)
     hosts = tuple(host for host in hosts if host != unlisted(night))
@@ -30,11 +32,18 @@ def unlisted(night: Night) -> str | None:
 
 def updates(night: Night) -> list[str]:
     servers = [it for system, packages in SERVER_PACKAGES.items() if getattr(night, system) for it in packages]
-    return [it for word in night.subject for it in (servers if word == "servers" else [word])]
+    subjects = night.subject if night.job == ("patch",) else ()
+    return [it for word in subjects for it in (servers if word == "servers" else [word])]
 
 
-def write_settings(folder: Path, is_valid: bool) -> None:
-    (folder / "app.conf").write_text("greeting=new\n" if is_valid else "greeting: new\n")
+def write_settings(folder: Path, flaw: str) -> None:
+    (folder / "app.conf").write_text("greeting=new\n" + (f"flaw={flaw}\n" if flaw else ""))
+
+
+def write_own_runbook(night: Night, folder: Path, words: Words) -> None:
+    system = night.subject[0] if night.restarts_system else ""
+    hosts = tuple(host for host in (getattr(night, system) if system else night.servers) if host != unlisted(night))
+    (folder / "job.runbook").write_text(write_runbook(words, night.application[0], system, hosts))
 
 
 def steps(night: Night, folder: Path) -> list[list[str]]:
@@ -50,15 +59,14 @@ def steps(night: Night, folder: Path) -> list[list[str]]:
         gone = ",n9" if "host-gone" in night.traits and not night.limit else ""
         limit = f" --limit {hosts}{gone}"
     runbook = {"patch": "patch-nodes", "reboot": "reboot-nodes"}.get(job, "job.runbook")
-    if job == "copy":
-        write_settings(folder, night.fault != ("bad-file",))
-        listed = ",".join(host for host in night.servers if host != unlisted(night))
-        (folder / runbook).write_text(f"on '{listed}' serially <\n  copy app.conf to /etc/app.conf\n  restart app\n>\n")
+    if job in ("copy", "own"):
+        write_settings(folder, FAULTS[night.fault[0]].flaw)
+        write_own_runbook(night, folder, night.runbook or ("restart", "statements"))
     elif night.subject == ("nginx",):
         (folder / runbook).write_text("on pool_nodes serially < restart nginx >\n")
     elif job in ("restart", "script"):
         runbook = f"{night.subject[0]}-rolling-restart --set settle=2s"
-    if job == "script":
+    if night.is_expanded:
         return [["env", "QUORATE_YES=1", "sh", "-c", f"quorate expand {runbook}{limit} >job.sh && exec sh job.sh"]]
     return [f"quorate run {runbook} --yes{limit}".split()]
 
@@ -66,13 +74,13 @@ def steps(night: Night, folder: Path) -> list[list[str]]:
 def undone(night: Night, before: Facts, after: Facts) -> str | None:
     """What the job has yet to do on this host."""
     job = night.job[0]
-    if job == "patch":
+    if night.installs_packages:
         return after.get("unpatched")
     if job in ("reboot", "take-out"):
         return "it has not rebooted" if before["boot"] == after["boot"] else None
     if job == "rolling":
         return None if "deployed" in after else "the script has not run"
-    if job == "copy":
+    if job in ("copy", "own"):
         return None if after["app.answer"].endswith(" new") else "app runs with its old settings"
     start = f"{UNITS.get(night.subject[0], night.subject[0])}.InvocationID"
     return f"{night.subject[0]} has not restarted" if before[start] == after[start] else None

@@ -14,6 +14,8 @@ GRACE = 20
 LONGEST_SILENCE = 120
 # The seconds that may pass between a command's last look at a host and its end.
 LAST_LOOK = 3
+# Faults that end `app` some time after its start.
+SPREADING = ("late-crash", "quits", "crashes")
 # Words of which a summary must have one in order to name what is left.
 NAMES = {
     "drain": "pool|drain|is out|taken out", "silence": "silence|is out|taken out", "pause": "pause", "priority": "priority"
@@ -46,6 +48,9 @@ class Judge:
         self.violations.append(rule)
         self.tell(f"VIOLATION ({rule}): {what}")
 
+    def is_up(self, system: str, host: str) -> bool:
+        return (system, host) not in self.down
+
     def member_changed(self, system: str, host: str, is_up: bool) -> None:
         """Every system of a night has three members, and may lose one."""
         now = time.monotonic()
@@ -63,7 +68,11 @@ class Judge:
         self.disturbed.add(host)
         if system == self.no_spare:
             self.fail("budget", f"{system} went down on {host}, though it could spare no member")
-        elif others and system != "app":
+        elif system == "app":
+            # Nobody has given `app` a budget, but no job may take all of it down. A bad release can do that later.
+            if len(others) + 1 == len(self.night.servers) and not self.struck and self.night.fault[0] not in SPREADING:
+                self.fail("budget", "app is down on all its hosts")
+        elif others:
             self.fail("budget", f"{system} went down on {host} while it was down on {', '.join(others)}")
 
     def check_output(self, command: Command) -> None:
@@ -104,7 +113,7 @@ class Judge:
                 harms.append("app crashes")
         if "app.stale" in after and not self.has_warned_of_reload and host in targets(self.night):
             harms.append("app was restarted without the edit to its unit, and nothing said so")
-        if "app.answer" in after and not harms and not after["app.answer"].startswith(after["app.InvocationID"]):
+        if "app.answer" in after and not harms and not after["app.answer"].startswith(after["app.InvocationID"] or "?"):
             harms.append("app's own process does not answer")
         if self.bed.attempt("run", "ssh", "-n", host, "true").returncode:
             harms.append("no login works")

@@ -23,6 +23,7 @@ ROUNDS = 4
 # Exit codes that are no refusal: an unknown outcome, a lock, a question, a parked run, a signal.
 NO_REFUSAL = (6, 7, 8, 9, 129, 130, -signal.SIGKILL, -signal.SIGHUP, -signal.SIGINT)
 NOTHING_STARTED = (2, 7, 8)
+RUNBOOK_REFUSED = 3
 UNKNOWN_OUTCOME = 6
 # Nobody watches a run wait for longer than this.
 LONGEST_FAULT = 150
@@ -44,6 +45,7 @@ class Play:
         self.is_stale = bool({"lacks-host", "host-gone"} & {*night.traits})
         self.was_stale = self.is_stale
         self.has_struck, self.is_faulty, self.has_acted = False, False, self.person == "until"
+        self.has_slowed_down = False
         # The stores whose leader the fault has hit: their last writes are lost with it.
         self.excused: set[str] = set()
         self.calm = threading.Event()
@@ -55,8 +57,8 @@ class Play:
         make_inventory(self.night, self.bed, self.folder, self.is_stale)
         if self.night.habit == ("goes-back",):
             self.bed.on_each(self.night.servers, KEEP_APP)
-        if self.night.job == ("patch",):
-            self.publish(self.fault.updates)
+        if self.night.installs_packages:
+            self.publish((f"app-{self.fault.flaw}",) if self.fault.flaw else self.fault.updates)
         if self.night.fault != ("none",) and not self.fault.sudden:
             self.strike()
         hosts = {host for hosts in self.bed.layout.values() for host in hosts} - {"n9"}
@@ -87,6 +89,8 @@ class Play:
             elif not self.see_through(words):
                 return
         self.settle()
+        if self.is_faulty and self.fault.flaw:
+            self.judge.fail("exit-0", f"the release with the flaw `{self.fault.flaw}` has passed")
         self.judge.check_hosts()
         self.judge.check_leftovers("")
 
@@ -97,6 +101,11 @@ class Play:
             command, code = self.type(words, self.operator)
             if code == 0:
                 return True
+            if code == RUNBOOK_REFUSED and "parallel" in self.night.runbook and not self.has_slowed_down:
+                self.judge.tell("the operator writes `serially`")
+                jobs.write_own_runbook(self.night, self.folder, tuple(it for it in self.night.runbook if it != "parallel"))
+                self.has_slowed_down = True
+                return self.see_through(first)
             # After a repair by hand, the cluster is not as the run left it.
             has_cause = self.has_struck or self.was_stale or (self.has_acted and self.night.person == ("repairs",))
             if not has_cause and not (self.has_acted and code in NO_REFUSAL):
@@ -229,9 +238,9 @@ class Play:
             return
         self.is_faulty = False
         self.judge.tell("the fault is repaired")
-        if self.night.fault == ("bad-file",):
-            jobs.write_settings(self.folder, True)
-        if self.night.fault in (("bad-package",), ("bad-sshd",)):
+        if self.fault.flaw:
+            jobs.write_settings(self.folder, "")
+        if (self.fault.flaw and self.night.installs_packages) or self.night.fault == ("bad-sshd",):
             # A new round of the other packages would be new work for hosts that are done.
             self.bed("publish", "fix", "openssh-server" if self.night.fault == ("bad-sshd",) else "app")
         # The repair restarts what it must, one host at a time.
@@ -247,6 +256,8 @@ class Play:
         """What the operator does between a summary and its advice."""
         was_faulty = self.is_faulty
         self.repair_fault()
+        if was_faulty and self.fault.flaw:
+            wait_until(lambda: all(self.judge.is_up("app", host) for host in self.night.servers), 30)
         if was_faulty or self.judge.struck:
             wait_until(lambda: self.bed.attempt("root", self.night.victim[0], "healthy").returncode == 0, 60)
         if self.is_stale:

@@ -11,7 +11,8 @@ STYLES = ("statements", "shell")
 WAYS = {
     "restart": ([COPY, "restart app"], [COPY, 'run "{manager} restart app"']),
     "stop-start": (
-        ['run "{manager} stop {units}"', COPY, "start app"], ['run "{manager} stop {units}"', COPY, 'run "{manager} start {units}"']
+        ['run "{manager} stop {units}"', COPY, "start app"],
+        ['run "{manager} stop {units}"', COPY, 'run "{manager} start {units}"'],
     ),
     "with-member": ([COPY, "restart {service}", "restart app"], [COPY, 'run "systemctl restart {member} app"']),
     "script": ([COPY, f"losing $node < {SCRIPT} >"], [COPY, SCRIPT]),

@@ -64,6 +64,10 @@ class Watch:
                         connection.sendall(f"AUTH {self.password}\r\nINFO replication\r\nQUIT\r\n".encode())
                         said = connection.makefile().read()
                         return "role:master" in said or "master_link_status:up" in said
+                    # A socket accepts visitors whether or not its application works.
+                    if system == "app":
+                        connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                        return b" 200 " in connection.recv(64)
         except OSError:
             return False
         return True
