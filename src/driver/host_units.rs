@@ -21,6 +21,8 @@ pub(crate) struct HostUnits {
     /// The programs that install updates without quorate.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub automatic_updates: Vec<String>,
+    #[serde(skip)]
+    pub state: HostState,
 }
 
 impl HostUnits {
@@ -54,6 +56,7 @@ impl HostUnits {
             failed_units: listed(state.failed()),
             not_enabled: listed(state.not_enabled()),
             unguarded: listed(state.applications().filter(|it| !has_module(it)).collect()),
+            state,
         }
     }
 

@@ -1,5 +1,6 @@
 //! `quorate init`: finds out which systems run on some hosts, and how they are installed.
 
+mod health_check;
 mod write;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,6 +42,8 @@ pub(crate) struct Discovery {
     pub units: BTreeMap<String, NodeSet>,
     /// The applications that no module knows, by their units.
     applications: BTreeMap<String, NodeSet>,
+    /// Their `works` commands.
+    health_checks: BTreeMap<String, String>,
 }
 
 #[derive(Default)]
@@ -252,6 +255,19 @@ impl Discovery {
         // A table needs a plain unit of the system.
         self.applications
             .retain(|unit, nodes| nodes.len() > 1 && !unit.contains(['/', '\\']));
+        self.health_checks = Inspector::with(plan, transport, &SystemClock::new(), async |inspector| {
+            let mut checks = BTreeMap::new();
+            for (unit, nodes) in &self.applications {
+                let hosts = found.iter().filter(|(node, _)| nodes.contains(node));
+                let ports = hosts.map(|(_, it)| it.state.tcp_ports_of(unit));
+                let shared = ports.reduce(|one, other| &one & &other).unwrap_or_default();
+                if let Some(command) = health_check::find_health_check(inspector, nodes, &shared).await {
+                    checks.insert(unit.clone(), command);
+                }
+            }
+            checks
+        })
+        .await;
         for (node, mut units) in found {
             units.unguarded.retain(|it| !self.applications.contains_key(it));
             for text in units.describe() {

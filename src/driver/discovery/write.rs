@@ -113,15 +113,11 @@ impl Discovery {
                 quoted(nodes),
                 quoted(unit)
             ));
-            let is_supervisor = ["supervisor", "supervisord"].contains(&unit.as_str());
-            lines.push(
-                if is_supervisor {
-                    SUPERVISOR_WORKS
-                } else {
-                    ASKS_FOR_WORKS
-                }
-                .to_owned(),
-            );
+            lines.push(match self.health_checks.get(unit) {
+                _ if ["supervisor", "supervisord"].contains(&unit.as_str()) => SUPERVISOR_WORKS.to_owned(),
+                Some(command) => format!("works = {}", quoted(command)),
+                None => ASKS_FOR_WORKS.to_owned(),
+            });
         }
         for (node, host) in &self.hosts {
             let is_grouped = self.groups.values().any(|nodes| nodes.contains(node));

@@ -1,5 +1,6 @@
 //! The ports on which a host listens.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::{Difference, HostState, Watch, is_usual_daemon};
@@ -91,6 +92,17 @@ impl Port {
 }
 
 impl HostState {
+    /// The fixed TCP ports on which a service listens, itself or through its socket.
+    pub fn tcp_ports_of(&self, unit: &str) -> BTreeSet<u16> {
+        let owners = [format!("{unit}.service"), format!("{unit}.socket")];
+        let ports = self
+            .ports
+            .iter()
+            .filter(|it| it.protocol == "tcp" && !it.may_be_random(self));
+        let own = ports.filter(|it| it.owner(self).is_some_and(|owner| owners.contains(&owner)));
+        own.map(|it| it.number).collect()
+    }
+
     /// The `ignore-units` pattern for a port that may be a client's. Nothing tells its socket from a server's.
     pub fn pattern_for_client_port(&self, name: &str) -> Option<String> {
         let port = self.ports.iter().find(|it| it.name() == name)?;
@@ -126,8 +138,7 @@ impl Watch<'_> {
         let is_alike = |it: &&Port| {
             it.protocol == port.protocol && it.may_be_random(before) && it.owner(before) == port.owner(before)
         };
-        let count =
-            |ports: Vec<&Port>| std::collections::BTreeSet::from_iter(ports.iter().map(|it| it.number)).len();
+        let count = |ports: Vec<&Port>| BTreeSet::from_iter(ports.iter().map(|it| it.number)).len();
         let is_new = |it: &&Port| before.ports.iter().all(|old| old.name() != it.name());
         let new = count(now.ports.iter().filter(is_alike).filter(is_new).collect());
         port.may_be_random(before) && new >= count(missing.iter().copied().filter(is_alike).collect())

@@ -1,0 +1,51 @@
+//! Finds a `works` command for an application that speaks HTTP. Without one, a release that only answers with errors
+//! would pass for healthy.
+
+use std::collections::BTreeSet;
+
+use futures_util::stream::{self, StreamExt};
+
+use crate::evaluate::Reply;
+use crate::inventory::NodeSet;
+use crate::plan::DEFAULT_FAN_OUT;
+use crate::run::Inspector;
+use crate::value::CommandLine;
+
+/// The usual health pages come first: the start page may be cached, or need a login.
+const PATHS: [&str; 3] = ["health", "healthz", ""];
+/// A port that speaks no HTTP may take the whole time limit.
+const MOST_PORTS: usize = 3;
+/// curl's status for an HTTP error.
+const HTTP_ERROR: i32 = 22;
+
+/// The first check that passes on all of these hosts.
+pub(super) async fn find_health_check(
+    inspector: &Inspector<'_>,
+    nodes: &NodeSet,
+    ports: &BTreeSet<u16>,
+) -> Option<String> {
+    let status = async |node, command: &str| match inspector
+        .probe(node, CommandLine::from_quoted(command), false)
+        .await
+    {
+        Reply::Ran { status, .. } => Some(status),
+        Reply::Silent(_) => None,
+    };
+    for port in ports.iter().take(MOST_PORTS) {
+        for path in PATHS {
+            let command =
+                format!("curl -fsS -m 5 -o /dev/null --noproxy localhost http://localhost:{port}/{path}");
+            match status(nodes.first()?, &command).await {
+                Some(0) => {}
+                Some(HTTP_ERROR) => continue,
+                _ => break,
+            }
+            let others = stream::iter(nodes.iter().skip(1)).map(|node| status(node, &command));
+            let others: Vec<_> = others.buffered(DEFAULT_FAN_OUT).collect().await;
+            if others.iter().all(|it| *it == Some(0)) {
+                return Some(command);
+            }
+        }
+    }
+    None
+}
