@@ -12,7 +12,7 @@ use crate::library::observer_word;
 use crate::shell::{
     CommandText, Opacity, Reading, is_harmless_text, managed, may_disturb_host, opacity, read_command,
 };
-use crate::syntax::{CommandCall, Expression, TemplatePart};
+use crate::syntax::{Arguments, CommandCall, Expression, TemplatePart};
 use crate::value::Value;
 
 pub(super) const CANARY: &str = "canary";
@@ -26,6 +26,13 @@ impl CommandCall {
     /// Whether it lacks `take-out=no`.
     pub(crate) fn wants_take_out(&self) -> bool {
         lacks_no(&self.named, crate::syntax::TAKE_OUT)
+    }
+}
+
+impl Arguments {
+    /// Whether they lack `canary=no`.
+    pub(crate) fn wants_canary(&self) -> bool {
+        lacks_no(&self.named, CANARY)
     }
 }
 

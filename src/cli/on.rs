@@ -18,7 +18,7 @@ use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
 use crate::report::NodeAnswers;
 use crate::run::RunEnvironment;
 use crate::run::RunOptions;
-use crate::shell::{CommandText, find_disruptions, has_lossy_pipe, read_command};
+use crate::shell::{CommandText, find_disruptions, has_lossy_pipe, may_disturb_host, read_command};
 use crate::transport::{Answers, PIPED_INPUT};
 use crate::value::write_duration;
 
@@ -100,9 +100,14 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
         ..RunOptions::default()
     };
     let (project, plan) = (prepared.project, prepared.plan);
+    let reading = read_command(&CommandText::given(&flags.command.join(" "), 0));
+    let environment = RunEnvironment {
+        doubts_probe: may_disturb_host(&reading, &plan.program.settings.programs),
+        ..RunEnvironment::default()
+    };
     if !flags.is_for_people() {
         let ready = Ready {
-            environment: RunEnvironment::default(),
+            environment,
             project,
             plan,
             options,
@@ -123,7 +128,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
     });
     let ended = project.run_connected(
         &plan,
-        (&options, &RunEnvironment::default()),
+        (&options, &environment),
         (&setting, pipes.passthrough()),
         &mut answers,
     );

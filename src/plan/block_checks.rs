@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::build::Builder;
 use super::step::{OnStep, Step, StepKind};
 use super::watched::host_steps;
-use super::{Plan, leaving_verbs};
+use super::{Plan, leaving_verbs, steps_within};
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS};
 use crate::check::{Effect, Program, ServiceDefinition, VerbDefinition};
 use crate::evaluate::describe;
@@ -93,26 +93,56 @@ impl OnStep {
             .collect()
     }
 
-    /// Whether such a block may put a change into effect, as a reload or a script does. Copying a file does not.
-    pub(crate) fn may_activate(&self, plan: &Plan) -> bool {
+    /// Whether its block may put a change into effect, as a reload or a script does. Copying a file does not.
+    pub(crate) fn activates(&self, plan: &Plan) -> bool {
         let program = &plan.program;
-        let activates = |step: &Step| match &step.kind {
+        host_steps(&self.body).into_iter().any(|step| match &step.kind {
             StepKind::Command(call) => {
                 is_users_change(program, call) && program.is_opaque(call, &plan.arguments)
             }
             StepKind::Locally(body) => body.iter().any(Step::acts) && program.is_users_text(step.span),
             StepKind::Service(call) => call.action.node == ServiceAction::Restart,
             _ => false,
+        })
+    }
+
+    /// Whether the first host of such a block gets the `watch` of its services.
+    pub(crate) fn may_activate(&self, plan: &Plan) -> bool {
+        let mut services = plan.inventory.installation.services.iter();
+        services.any(|it| it.watch.is_some()) && !self.checked_groups(plan).is_empty() && self.activates(plan)
+    }
+
+    /// Whether the user's own steps change a host, and nothing says that it may differ afterwards. A reboot and
+    /// `losing $node` compare every host themselves.
+    pub(crate) fn compares_first_host(&self, plan: &Plan) -> bool {
+        let program = &plan.program;
+        let is_exempt = |step: &Step| match &step.kind {
+            StepKind::Command(call) => {
+                !call.wants_canary()
+                    || call.may_disconnect
+                    || program.impact_of(call, &plan.arguments).takes_host_down
+            }
+            StepKind::Service(call) => !call.arguments.wants_canary(),
+            StepKind::Losing(services, _) => services.names_whole_host(),
+            StepKind::Reboot(_) | StepKind::Leave(..) | StepKind::Manual { .. } | StepKind::Outage { .. } => {
+                true
+            }
+            _ => false,
         };
-        let has_watch = plan
-            .inventory
-            .installation
-            .services
-            .iter()
-            .any(|it| it.watch.is_some());
-        has_watch
-            && !self.checked_groups(plan).is_empty()
-            && host_steps(&self.body).into_iter().any(activates)
+        let changes = |step: &Step| {
+            matches!(step.kind, StepKind::Command(_) | StepKind::Service(_))
+                && step.acts()
+                && program.is_users_text(step.span)
+        };
+        let count = |action| {
+            let has_it =
+                |step: &&Step| matches!(&step.kind, StepKind::Service(it) if it.action.node == action);
+            steps_within(&self.body).filter(has_it).count()
+        };
+        let leaves_stopped = count(ServiceAction::Stop) > count(ServiceAction::Start);
+        !leaves_stopped
+            && !steps_within(&self.body).any(is_exempt)
+            && host_steps(&self.body).into_iter().any(changes)
     }
 }
 

@@ -195,6 +195,11 @@ impl<F: FnMut(usize)> Recorder for NodeAnswers<F> {
             (StepResult::RunFailure(failure), None) => Some(failure.message.clone()),
             _ => None,
         };
+        // What the command has done to its host is known only after its answer.
+        if let Some(answer) = self.answers.get_mut(node).filter(|_| failure.is_some()) {
+            answer.failure = failure;
+            return;
+        }
         let answer = Answer {
             failure,
             status: status.unwrap_or(0),

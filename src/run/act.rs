@@ -131,6 +131,11 @@ impl Executor<'_> {
         };
         let observed = self.observed_services(context, call);
         let watch = self.gate().host_watch();
+        if watch.doubts(context, call) {
+            act.command.observes_host = true;
+            let outcome = self.send_command(context, call, &act).await;
+            return Box::pin(watch.after_probe(context, &act)).await.and(outcome);
+        }
         act.command.observes_host = watch.applies(context, call);
         if act.command.observes_host {
             Box::pin(watch.before_command(context, call)).await?;

@@ -52,6 +52,8 @@ pub(crate) struct RunEnvironment {
     pub is_degraded: Cell<bool>,
     /// The hosts of `quorate on --act`.
     pub together: OnceCell<NodeSet>,
+    /// Whether the runbook's own probe is an unknown program that `quorate on` sends without `--act`.
+    pub doubts_probe: bool,
     /// Whether the run is only a try, and prints no notes.
     pub is_silent: bool,
     pub terminal: OnceCell<Terminal>,

@@ -37,18 +37,27 @@ pub(crate) fn opacity(reading: &Reading, clients: &[ClientRule]) -> Opacity {
     opacity_of(reading.commands.iter(), clients)
 }
 
-/// Whether a text may restart or end something that it does not name to the service manager.
+/// Whether a text may restart or end something that it does not name to the host's own service manager.
 pub(crate) fn may_disturb_host(reading: &Reading, clients: &[ClientRule]) -> bool {
     let manages_units = |command: &Simple| {
         let programs = command.words.first().into_iter().flatten();
-        programs
-            .map(|it| own_name(it))
-            .any(|it| ["systemctl", "service"].contains(&it))
+        let mut words = command.words.iter().flatten();
+        // Nothing tells what a signal or a reload does to a unit.
+        let is_signal = |word: &str| ["kill", "reload", "force-reload", "isolate"].contains(&word);
+        !words.any(|it| selects_other_manager(it) || is_signal(it))
+            && programs
+                .map(|it| own_name(it))
+                .any(|it| ["systemctl", "service"].contains(&it))
     };
     opacity_of(reading.commands.iter().filter(|it| !manages_units(it)), clients) != Opacity::Plain
 }
 
-fn opacity_of<'r>(commands: impl Iterator<Item = &'r Simple>, clients: &[ClientRule]) -> Opacity {
+/// Whether an option of `systemctl` turns it to the manager of a user or a container.
+pub(super) fn selects_other_manager(word: &str) -> bool {
+    word == "--user" || word.starts_with("--machine") || word.starts_with("-M")
+}
+
+pub(super) fn opacity_of<'r>(commands: impl Iterator<Item = &'r Simple>, clients: &[ClientRule]) -> Opacity {
     let mut worst = Opacity::Plain;
     for command in commands.filter(|it| !it.words.is_empty()) {
         // What `sudo` or `timeout` runs is a command of its own in the reading.

@@ -1,5 +1,6 @@
 //! What a sequence of commands has ended on its host, on purpose.
 
+use super::disruption::{Opacity, opacity_of, selects_other_manager};
 use super::services::Killed;
 use super::{CommandText, killed, managed, operands, own_name, read_command};
 
@@ -34,7 +35,17 @@ impl Ended {
                 .commands
                 .iter()
                 .filter(|it| it.host.is_none() && !it.manner.is_contained);
+            let earlier = (ended.names.clone(), ended.processes.len());
             for command in here {
+                // In `systemctl stop app && ./install.sh`, the script is meant to start it again.
+                if opacity_of([command].into_iter(), &[]) == Opacity::Unknown {
+                    let is_for_good = |it: &String| {
+                        earlier.0.contains(it) || ended.disabled.contains(it) || ended.no_units.contains(it)
+                    };
+                    ended.names = ended.names.iter().filter(|it| is_for_good(it)).cloned().collect();
+                    ended.processes.truncate(earlier.1);
+                    containers.retain(|it| ended.names.contains(it));
+                }
                 command.each_way(|words| {
                     ended.processes.extend(killed(words, command, &reading));
                     if matches!(words, [program, .., "-a" | "--all"] if own_name(program) == "mount") {
@@ -78,7 +89,8 @@ impl Ended {
     }
 
     fn note_units(&mut self, words: &[&str]) {
-        let is_systemd = ["systemctl", "service"].contains(&own_name(words[0])) && !words.contains(&"--user");
+        let is_systemd = ["systemctl", "service"].contains(&own_name(words[0]))
+            && !words.iter().any(|it| selects_other_manager(it));
         let Some((action, names)) = managed(words).filter(|_| is_systemd) else {
             let names = changed_by(words).filter(|(is_start, _)| is_systemd && !is_start);
             self.disabled.extend(
@@ -250,6 +262,16 @@ mod tests {
             ("pkill app\nservice app start", "app.service", false),
             ("umount /data\nmount /data", "/data", false),
             ("systemctl restart app", "app.service", false),
+            ("systemctl stop app && ./install.sh", "app.service", false),
+            ("pkill app; nohup /opt/app &", "app.service", false),
+            ("systemctl stop app && rm -r /var/lib/app", "app.service", true),
+            ("./backup.sh && systemctl stop app", "app.service", true),
+            ("systemctl stop app\n./backup.sh", "app.service", true),
+            (
+                "systemctl disable --now app && ./clean-up.sh",
+                "app.service",
+                true,
+            ),
             ("ssh other systemctl stop app", "app.service", false),
         ];
         for (texts, name, is_ended) in cases {

@@ -211,6 +211,12 @@ impl Expander<'_> {
         ]))
     }
 
+    /// Whether these steps stand in an `on` that does more than change files.
+    pub fn is_in_activating_block(&self, steps: &[Step]) -> bool {
+        let activates = |outer: &StepKind| matches!(outer, StepKind::On(on) if on.activates(self.plan));
+        steps.first().is_some_and(|it| self.is_inside(it, activates))
+    }
+
     fn is_inside(&self, step: &Step, is_wanted: impl Fn(&StepKind) -> bool) -> bool {
         let mut outer = steps_within(&self.plan.steps).filter(|it| is_wanted(&it.kind));
         outer.any(|it| steps_within(std::slice::from_ref(it)).any(|inner| inner.id == step.id))

@@ -46,6 +46,9 @@ impl Expander<'_> {
         self.outlines.end_call(outer_outlines);
         let program = &self.plan.program;
         if program.is_check_verb(verb, ON_CHANGING_BLOCK) && !program.is_declared(&verb.module) {
+            if self.is_in_activating_block(body) {
+                return Ok(lines);
+            }
             return Ok(block("if [ \"$on_nodes\" != \"$node\" ]; then", lines, "fi"));
         }
         if program.is_check_verb(verb, ON_DISTURBED) {

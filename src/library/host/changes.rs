@@ -15,7 +15,10 @@ impl HostChanges {
         let units = self.lost.iter().filter_map(|it| it.strip_prefix("unit "));
         let units = units.map(|it| it.split_once(' ').map_or((it, false), |(name, _)| (name, true)));
         let is_of_login = |name: &str| name.starts_with("user@") || name.starts_with("user-runtime-dir@");
-        units.filter(move |(name, _)| !is_usual_daemon(name) && !is_of_login(name))
+        units.filter(move |(name, _)| {
+            let own_name = name.rsplit('/').next().unwrap_or(name);
+            !is_usual_daemon(own_name) && !is_of_login(name)
+        })
     }
 
     /// All that may belong to an application, as far as the observer can tell.

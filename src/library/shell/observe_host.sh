@@ -6,6 +6,10 @@ survey() {
     # Since version 236, systemd keeps a link while a unit runs. That is far cheaper than `systemctl show`.
     if [ -d /run/systemd/units ] && command -v find >/dev/null; then
         find /run/systemd/units /run/systemd/transient -mindepth 1 -maxdepth 1 -printf "\nlink %f %l" -mmin -1 -printf " young";
+        # The manager of each user does the same. Its links belong to that user.
+        for links in /run/user/*/systemd/units; do
+            [ ! -d "$links" ] || find "$links" -name "invocation:*" -printf "\nlink %u/%f %l" -mmin -1 -printf " young";
+        done;
     elif [ -d /run/systemd/system ]; then
         systemctl show -p Id,ActiveState,MainPID,Transient "*.service";
     fi;
@@ -20,7 +24,7 @@ after=$(survey);
 [ "$before" = "$after" ] || printf "%s\n\n" "$before" after "$after" | awk '
     function note(name, id) { seen[is_after + 0, name, id] = 1; names[name, id] = name };
     $0 == "after" { is_after = 1 };
-    $1 == "link" && !sub(/^invocation:/, "", $2) { is_passing["unit " $2] = 1; next };
+    $1 == "link" && !sub(/invocation:/, "", $2) { is_passing["unit " $2] = 1; next };
     $1 == "link" && $2 ~ /[.]service$/ { note("unit " $2, $3); if (!is_after && $4 != "") age["unit " $2] = " young" };
     /^[A-Za-z]+=/ { split($0, pair, "="); has[pair[1]] = pair[2] };
     NF == 0 && has["ActiveState"] == "active" && has["Transient"] != "yes" { note("unit " has["Id"], has["MainPID"]) };

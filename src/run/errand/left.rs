@@ -143,7 +143,7 @@ impl LeftHosts<'_, '_> {
         self.0.out.at_work.borrow_mut().remove(node);
         self.0.out.finished.borrow_mut().insert(node.clone());
         if self.0.is_dry_run() {
-            // Only a real run can tell, and it stops here if the host is not well.
+            // Only a real run can tell, and it stops here if the host is unhealthy.
             return self.close(node);
         }
         if !self.0.is_replaying() {

@@ -209,11 +209,12 @@ impl Records<'_, '_> {
         if !self.may_write(node) {
             return;
         }
-        self.update(node, |it| it.passed = Some(baseline));
         let mut returns = self.returns(node);
+        let is_of_record = baseline.state.as_ref().map(|it| &it.text) == returns.before.as_ref();
+        self.update(node, |it| it.passed = Some(baseline));
         if self.keeps(node) {
             self.close_if_back(node, &returns);
-        } else {
+        } else if is_of_record {
             // The host has passed against the record's reading, with this run's excuses and overrides.
             returns.before = None;
             self.save(node, &returns, None);

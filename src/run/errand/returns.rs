@@ -47,7 +47,7 @@ pub(super) struct StoredBlock {
     variables: BTreeMap<String, StoredValue>,
 }
 
-/// A block that runs when a host returns well. Those for a failure are left out: a host that is not well stays out.
+/// A block that runs when a healthy host returns. Those for a failure are left out: an unhealthy host stays out.
 pub(super) struct Block<'p> {
     pub verb: String,
     number: usize,

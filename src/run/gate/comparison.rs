@@ -292,7 +292,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             return Ok(None);
         };
         let ended = self.ended(baseline);
-        let excuse = |name: &str| self.excuse(name, &ended);
+        let excuse = |name: &str| self.excuse_in(baseline, name, &ended);
         let mut watch = Watch::new(before, &excuse);
         (watch.expects_fewer_ports, watch.expects_removals) = (ended.has_unknown_ports, ended.has_removals);
         let mut progress = Progress::new(self.run, there, "the host is as before", patience);
@@ -315,6 +315,9 @@ impl<'c, 'w> Comparison<'c, 'w> {
             };
             if !progress.is_over() && self.was_accepted(there, &found) {
                 found.clear();
+            }
+            if baseline.spares_modules && found.iter().any(|it| matches!(it, Difference::Port(_))) {
+                self.run.state.borrow_mut().gate.hosts.has_slow_ports = true;
             }
             for difference in &found {
                 if let Difference::Address(address) = difference
@@ -523,6 +526,30 @@ impl<'c, 'w> Comparison<'c, 'w> {
             true => Some(Excuse::Ignored),
             false => (is_left_stopped || ended.has(name, meet)).then_some(Excuse::Ended),
         }
+    }
+
+    fn excuse_in(&self, baseline: &Baseline, name: &str, ended: &Ended) -> Option<Excuse> {
+        let program = &self.run.plan.program;
+        let mut units = program
+            .settings
+            .units
+            .iter()
+            .filter(|it| !program.is_declared(&it.module));
+        if baseline.spares_modules
+            && units.any(|it| {
+                it.is_managed_as(name.trim_end_matches(".service")) && self.is_member_of(&it.module)
+            })
+        {
+            return Some(Excuse::Ignored);
+        }
+        self.excuse(name, ended)
+    }
+
+    fn is_member_of(&self, module: &str) -> bool {
+        self.run
+            .roles_of(self.node)
+            .iter()
+            .any(|it| it.service.module == module)
     }
 
     pub(super) async fn read_again(

@@ -3,10 +3,14 @@
 //! If such a command restarts or ends something, the host is compared at the end of its block, since a later step may start
 //! what this one has stopped. From then on the command counts as a restart: each further host leaves its pools for its block.
 //! `rollout/canary.rs` sets the pace.
+//!
+//! The first host of an `on` is compared after any change. That finds what no watch shows: a port that a `restart` has not
+//! brought back, or a setting that refuses new logins while the run's own connection stays open.
 
 use std::cell::RefMut;
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::time::Duration;
 
 use super::Baseline;
 use super::comparison::Comparison;
@@ -19,7 +23,7 @@ use crate::check::conventions::{
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, describe};
 use crate::inventory::NodeName;
-use crate::journal::EventKind;
+use crate::journal::{EventKind, RunFailureKind, StepResult};
 use crate::library::{HostChanges, HostState};
 use crate::messages;
 use crate::plan::{OnStep, Step, StepKind, steps_within};
@@ -28,6 +32,7 @@ use crate::run::cleanup::Cleanups;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::syntax::{CommandCall, OnOption};
+use crate::value::CommandKind;
 
 /// The part of a path under which a host leaves its pools.
 const DRAIN: &str = "out of its pools";
@@ -44,7 +49,8 @@ impl HostWatch<'_, '_> {
     pub fn begin_rollout(&self) {
         let mut state = self.state();
         (state.tried, state.disturbed, state.activated) = Default::default();
-        (state.failing, state.first_returns) = Default::default();
+        (state.failing, state.first_returns, state.first_host) = Default::default();
+        state.has_slow_ports = false;
     }
 
     /// The commands of an `on` that are watched on this host.
@@ -83,9 +89,11 @@ impl HostWatch<'_, '_> {
     /// Whether a verb that checks a block is not for this host.
     pub fn skips(&self, context: &ExecutionContext, verb: &VerbDefinition, node: &NodeName) -> bool {
         let program = &self.0.plan.program;
-        // A pool can spare one host, and a runbook may make it fail its checks in order to drain it.
+        // A pool can spare one host, and a runbook may drain it with a file that makes it fail its checks.
         if program.is_check_verb(verb, ON_CHANGING_BLOCK) {
-            return context.turn.is_only_host && !program.is_declared(&verb.module);
+            return context.turn.is_only_host
+                && !context.turn.activates
+                && !program.is_declared(&verb.module);
         }
         if program.is_check_verb(verb, ON_DISTURBED) {
             let state = self.state();
@@ -112,6 +120,59 @@ impl HostWatch<'_, '_> {
                 .entry(verb.module.clone())
                 .or_insert(node.clone());
         }
+    }
+
+    pub fn lacks_first_host(&self, context: &ExecutionContext, on: &OnStep) -> bool {
+        let (run, Some(comparison)) = (self.0, Comparison::of(self.0, context)) else {
+            return false;
+        };
+        let is_compared =
+            comparison.baseline().is_some() || self.state().pending.contains_key(comparison.node);
+        let has_slow_ports = self.state().has_slow_ports;
+        let is_taken = self.state().first_host.is_some() && !has_slow_ports;
+        !is_compared
+            && !is_taken
+            && !run.is_dry_run()
+            && run
+                .plan
+                .watched_groups()
+                .iter()
+                .any(|it| it.contains(comparison.node))
+            && on.compares_first_host(run.plan)
+    }
+
+    /// Returns whether the host could be read. The work may be the repair of a dead one.
+    pub async fn read_first_host(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+        let (there, mut command) = (context.further("before its block"), HostState::command(None));
+        command.kind = CommandKind::BeforeNewLogin;
+        if !self.0.may_probe(&there, node, &command) {
+            return false;
+        }
+        self.state().first_host = Some(node.clone());
+        let (reply, as_root) = read_host(self.0, &there, command).await;
+        let Ok(before) = read(&reply) else {
+            self.state().first_host = None;
+            return false;
+        };
+        let pending = Disturbance {
+            baseline: Baseline {
+                state: Some(Rc::new(before)),
+                as_root,
+                spares_modules: true,
+                ..Baseline::default()
+            },
+            command: None,
+            place: context.place(),
+            is_left: false,
+        };
+        self.state().pending.insert(node.clone(), pending);
+        true
+    }
+
+    fn take_first_reading(&self, node: &NodeName) -> Option<Baseline> {
+        let mut state = self.state();
+        state.pending.get(node).filter(|it| it.command.is_none())?;
+        Some(state.pending.remove(node)?.baseline)
     }
 
     /// Walks the block of a host that has these watched commands. `is_alone`: the `on` has no other host.
@@ -153,6 +214,11 @@ impl HostWatch<'_, '_> {
     async fn walk(&self, context: &ExecutionContext, on: &OnStep, is_alone: bool) -> StepOutcome {
         let (run, node) = (self.0, self.0.current_node(context)?);
         let outcome = run.scoped(context.clone(), &on.body).await;
+        if outcome.is_err() {
+            // A host that was skipped, or has failed, shows nothing about the block.
+            self.state().first_host.take_if(|it| it == node);
+            self.take_first_reading(node);
+        }
         if matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
             let is_accepted = on
                 .options
@@ -171,6 +237,7 @@ impl HostWatch<'_, '_> {
         }
         let pending = self.state().pending.get(node).cloned();
         if let (Some(pending), true) = (pending, is_alone)
+            && let Some(command) = pending.command
             && let Some(comparison) = Comparison::of(run, context)
             && let Some(ended) = comparison.find_ended(&pending.baseline).await
         {
@@ -178,7 +245,7 @@ impl HostWatch<'_, '_> {
                 place: context.place(),
                 text: messages::compared_later(&ended),
             });
-            Rc::make_mut(&mut self.state().stops).insert(pending.command);
+            Rc::make_mut(&mut self.state().stops).insert(command);
             self.state()
                 .pending
                 .entry(node.clone())
@@ -192,18 +259,58 @@ impl HostWatch<'_, '_> {
         context.node().is_some() && context.turn.watched.contains(&call.command.span)
     }
 
-    /// A command that has left something down on another host must not do the same here.
+    /// Whether a probe may be a deploy script. It has no canary, since a look must reach all hosts at once.
+    pub fn doubts(&self, context: &ExecutionContext, call: &CommandCall) -> bool {
+        let (run, Some(node)) = (self.0, context.node()) else {
+            return false;
+        };
+        run.environment.doubts_probe
+            && run.plan.program.is_users_text(call.command.span)
+            && run.plan.watched_groups().iter().any(|it| it.contains(node))
+    }
+
+    pub async fn after_probe(&self, context: &ExecutionContext, act: &Act) -> Result<(), Interrupt> {
+        let Some(changes) = act.host_changes.take().filter(|it| !it.names().is_empty()) else {
+            return Ok(());
+        };
+        let (_, names) = self.reconstruct(context, &changes).await;
+        if names.is_empty() {
+            return Ok(());
+        }
+        let failed = context.fail(
+            RunFailureKind::Failed,
+            messages::disturbed_by_probe(&names.join(", ")),
+        );
+        if let Interrupt::RunFailure(failure) = &failed {
+            self.0.record(EventKind::StepEnded {
+                place: context.place(),
+                what: "watch the host".to_owned(),
+                result: StepResult::RunFailure((**failure).clone()),
+                status: None,
+                output: String::new(),
+                errors: String::new(),
+                took: Duration::ZERO,
+            });
+        }
+        Err(failed)
+    }
+
+    /// A command that has left something down on another host must not do the same here. That includes an earlier run's.
     pub async fn before_command(
         &self,
         context: &ExecutionContext,
         call: &CommandCall,
     ) -> Result<(), Interrupt> {
+        self.0
+            .left_hosts()
+            .refuse_others(context, self.0.current_node(context)?)
+            .await?;
         if !self.any_restarts(&[call]) {
             return Ok(());
         }
         let command = describe(&call.command.node);
         let is_due = |node: &NodeName, it: &Disturbance| {
-            it.is_left && it.command == command && context.node() != Some(node)
+            it.is_left && it.command.as_ref() == Some(&command) && context.node() != Some(node)
         };
         self.compare_others(context, is_due).await?;
         self.0.gate().watch().check(context).await
@@ -255,11 +362,19 @@ impl HostWatch<'_, '_> {
                 .iter()
                 .any(|it| it.node == *node);
         let is_compared = run.state.borrow().gate.baselines.contains_key(node);
-        if let Some(mut baseline) = before.filter(|_| !is_stopped && !is_compared) {
-            baseline.commands.push(act.command.clone());
+        let before = before.map(|it| Baseline {
+            commands: vec![act.command.clone()],
+            ..it
+        });
+        // The first host has a whole reading, from before its block.
+        let whole = self.take_first_reading(node).map(|it| Baseline {
+            spares_modules: false,
+            ..it
+        });
+        if let Some(baseline) = whole.or(before).filter(|_| !is_stopped && !is_compared) {
             self.state().pending.entry(node.clone()).or_insert(Disturbance {
                 baseline,
-                command,
+                command: Some(command),
                 place: context.place(),
                 is_left: false,
             });

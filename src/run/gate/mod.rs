@@ -30,7 +30,8 @@
 //! 11. No further host goes down, and the run does not succeed, if a unit that it restarted has not stayed up: `crash_watch`.
 //! 12. A reboot waits for the programs that block a shutdown: `inhibitors`.
 //! 13. A command that has restarted or ended something on one host counts as a restart on the others: `host_watch`.
-//! 14. While another run's host is out and not well, only that host may go down: `errand/left.rs`.
+//! 14. While another run's host is out and unhealthy, only that host may go down: `errand/left.rs`.
+//! 15. After any other change, the first host of an `on` is compared, too: `host_watch`.
 //!
 //! The checker, the expanded script and the judge of a rehearsal keep their own versions: they work without a cluster,
 //! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them, and

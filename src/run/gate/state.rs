@@ -32,6 +32,8 @@ pub(in crate::run) struct Baseline {
     /// Whether the run has logged in since the last change, as it does after a reboot.
     pub has_new_login: bool,
     pub is_unwell: bool,
+    /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
+    pub spares_modules: bool,
 }
 
 /// What `host_watch` has learned.
@@ -52,12 +54,17 @@ pub(super) struct WatchedHosts {
     pub activated: Rc<BTreeSet<NodeName>>,
     /// And the host that has passed the `watch` of each declared service.
     pub first_returns: BTreeMap<String, NodeName>,
+    /// The host that is compared in full, whatever its block is seen to do.
+    pub first_host: Option<NodeName>,
+    /// Whether it was without a port for a while. Then each further host must have its ports back before the next one goes.
+    pub has_slow_ports: bool,
 }
 
 #[derive(Debug, Clone)]
 pub(super) struct Disturbance {
     pub baseline: Baseline,
-    pub command: String,
+    /// The watched command that has restarted or ended something, if one has.
+    pub command: Option<String>,
     pub place: StepPlace,
     /// Whether the block of its host has ended.
     pub is_left: bool,
@@ -70,7 +77,8 @@ impl GateState {
 
     /// The hosts that have yet to pass a comparison, each as it was before.
     pub fn uncompared(&self) -> BTreeMap<NodeName, Baseline> {
-        let disturbed = self.hosts.pending.iter().map(|(node, it)| (node, &it.baseline));
+        let disturbed = self.hosts.pending.iter().filter(|(_, it)| it.command.is_some());
+        let disturbed = disturbed.map(|(node, it)| (node, &it.baseline));
         let all = disturbed.chain(&self.baselines);
         all.map(|(node, it)| (node.clone(), it.clone())).collect()
     }

@@ -75,13 +75,19 @@ impl Executor<'_> {
                 .resume
                 .past()
                 .is_some_and(|it| it.is_resumed() && it.has_reached(&path));
+            inner.turn.activates = on.activates(self.plan);
             if !context.turn.is_only_host && on.may_activate(self.plan) {
                 watch.note_activation(&node);
             }
         }
         let watched = watch.commands(&inner, on, &node);
+        let is_first = changes_host
+            && !is_left_out
+            && included.is_ok()
+            && watch.lacks_first_host(&inner, on)
+            && Box::pin(watch.read_first_host(&inner, &node)).await;
         let mut outcome = match included {
-            Ok(()) if watched.is_empty() => self.scoped(inner, &on.body).await,
+            Ok(()) if watched.is_empty() && !is_first => self.scoped(inner, &on.body).await,
             Ok(()) => Box::pin(watch.block(inner, (on, &watched), context.turn.is_only_host)).await,
             Err(interrupt) => Err(interrupt),
         };
