@@ -18,7 +18,9 @@ use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
 use crate::report::NodeAnswers;
 use crate::run::RunEnvironment;
 use crate::run::RunOptions;
-use crate::shell::{CommandText, find_disruptions, has_lossy_pipe, may_disturb_host, read_command};
+use crate::shell::{
+    CommandText, find_disruptions, has_lossy_pipe, may_disturb_host, read_command, reads_program,
+};
 use crate::transport::{Answers, PIPED_INPUT};
 use crate::value::write_duration;
 
@@ -47,6 +49,11 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
         return Err(Stop::Usage(format!(
             "the command has no {HOST_MARK}, so it would not be limited to the host that is out; write {HOST_MARK} for the host's name"
         )));
+    }
+    if flags.rolling && reads_program(&CommandText::given(&flags.command.join(" "), 0)) {
+        return Err(Stop::Usage(
+            "--rolling passes no input, so this shell would run nothing; send the script with `quorate copy`, and run that file".to_owned(),
+        ));
     }
     let mut project = flags.cluster.apply(open_cluster(flags)?);
     let nodes =

@@ -57,6 +57,11 @@ pub(super) struct Cleanup {
 }
 
 impl Cleanup {
+    /// An `else` that only checks the finished work leaves nothing half done.
+    fn only_checks(&self) -> bool {
+        self.due == Due::AfterSuccess && !self.steps.iter().any(Step::acts)
+    }
+
     pub fn returns_to_pools(&self) -> bool {
         self.context
             .path
@@ -227,8 +232,13 @@ impl Executor<'_> {
             context.deadline = None;
             context.is_cleanup = true;
             context.outage = context.outage.filter(|outage| !outage.is_over.get());
+            let checked = cleanup
+                .only_checks()
+                .then(|| self.records().begin_check(&cleanup.context));
             let Err(Interrupt::RunFailure(failure)) = self.scoped(context.clone(), &cleanup.steps).await
             else {
+                self.records()
+                    .pass_check(&cleanup.context, checked.unwrap_or_default());
                 self.settle_cleanup(&cleanup);
                 self.records().note_done(&cleanup);
                 restored.extend((cleanup.due == Due::AfterFailure).then_some((place, context)));
@@ -255,9 +265,8 @@ impl Executor<'_> {
     }
 
     fn note_failed_cleanup(&self, cleanup: &Cleanup, failure: &RunFailure) {
-        // An `else` that only checks the finished work leaves nothing half done.
-        if cleanup.due == Due::AfterSuccess && !cleanup.steps.iter().any(Step::acts) {
-            return self.records().note_failed_check(&cleanup.context);
+        if cleanup.only_checks() {
+            return;
         }
         let node = cleanup.place.node.clone();
         let place = node.as_ref().map_or(String::new(), |node| format!(" on {node}"));

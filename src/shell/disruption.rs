@@ -62,9 +62,12 @@ pub(super) fn opacity_of<'r>(commands: impl Iterator<Item = &'r Simple>, clients
     for command in commands.filter(|it| !it.words.is_empty()) {
         // What `sudo` or `timeout` runs is a command of its own in the reading.
         // A command in a container is never plain, since the container may hide what it does.
-        let is_wrapper = behind(&command.words)
-            .iter()
-            .any(|it| !matches!(it, WrappedCommand::Contained(_) | WrappedCommand::InPod(_)));
+        let is_wrapper = behind(&command.words).iter().any(|it| match it {
+            WrappedCommand::Contained(_) | WrappedCommand::InPod(_) => false,
+            // Of a script on a shell's standard input, the reading has only a here-document.
+            WrappedCommand::Input(_) => !command.input.is_empty(),
+            _ => true,
+        });
         command.each_way(|words| {
             let (folder, name) = words[0].rsplit_once('/').unwrap_or(("", words[0]));
             worst = worst.max(match client_effect(words, "", clients) {

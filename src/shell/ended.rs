@@ -35,16 +35,13 @@ impl Ended {
                 .commands
                 .iter()
                 .filter(|it| it.host.is_none() && !it.manner.is_contained);
-            let earlier = (ended.names.clone(), ended.processes.len());
+            let (mut merely_stopped, killed_before) = (Vec::new(), ended.processes.len());
             for command in here {
                 // In `systemctl stop app && ./install.sh`, the script is meant to start it again.
                 if opacity_of([command].into_iter(), &[]) == Opacity::Unknown {
-                    let is_for_good = |it: &String| {
-                        earlier.0.contains(it) || ended.disabled.contains(it) || ended.no_units.contains(it)
-                    };
-                    ended.names = ended.names.iter().filter(|it| is_for_good(it)).cloned().collect();
-                    ended.processes.truncate(earlier.1);
-                    containers.retain(|it| ended.names.contains(it));
+                    ended.names.retain(|it| !merely_stopped.contains(it));
+                    containers.retain(|it| !merely_stopped.contains(it));
+                    ended.processes.truncate(killed_before);
                 }
                 command.each_way(|words| {
                     ended.processes.extend(killed(words, command, &reading));
@@ -63,6 +60,12 @@ impl Ended {
                     ended.note_units(words);
                     if ["umount", "ip", "ifdown"].contains(&own_name(words[0])) {
                         ended.no_units.extend(names.clone());
+                    }
+                    merely_stopped.retain(|it| !names.contains(it));
+                    let is_for_good = words.iter().any(|it| ["disable", "mask", "rm"].contains(it));
+                    if !is_start && !is_for_good {
+                        merely_stopped
+                            .extend(names.iter().filter(|it| !ended.no_units.contains(it)).cloned());
                     }
                     for list in [&mut ended.names, &mut ended.started, &mut containers] {
                         list.retain(|it| !names.contains(it));

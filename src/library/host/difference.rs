@@ -21,6 +21,8 @@ const LOOP: u64 = 3;
 pub(crate) enum Difference {
     Failed(String),
     CrashLoop(String),
+    /// The work has scheduled one, which no guard would see.
+    Shutdown,
     Stopped(String),
     NotFound(String),
     Starting(String),
@@ -51,6 +53,7 @@ impl fmt::Display for Difference {
         match self {
             Difference::Failed(unit) => write!(out, "{unit} has failed"),
             Difference::CrashLoop(unit) => write!(out, "{unit} keeps crashing"),
+            Difference::Shutdown => write!(out, "a shutdown is scheduled; `shutdown -c` cancels it"),
             Difference::Stopped(unit) => write!(out, "{unit} {}", messages::no_longer_runs()),
             Difference::NotFound(unit) => write!(
                 out,
@@ -124,6 +127,7 @@ impl<'w> Watch<'w> {
             .filter(|it| it.has_failed() && it.is_lasting() && before.can_show(it));
         let failed = failed.filter(|it| !was_unwell(it.name()) && !self.is_unit_excused(it, now));
         found.extend(failed.map(|it| Difference::Failed(it.name().to_owned())));
+        found.extend((now.is_shutdown_due && !before.is_shutdown_due).then_some(Difference::Shutdown));
         found.extend(self.lost_ports(now));
         found.extend(self.lost_mounts(now));
         found.extend(self.lost_connections(now));

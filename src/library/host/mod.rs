@@ -65,6 +65,8 @@ pub(crate) struct HostState {
     network: Network,
     /// The users whose services run without a login, by their ids.
     lingering: BTreeMap<String, String>,
+    /// Whether `shutdown` has scheduled a reboot or a power-off.
+    is_shutdown_due: bool,
 }
 
 /// The properties of a unit that `systemctl show` has given a value.
@@ -113,6 +115,7 @@ impl HostState {
                 ["boot", id, uptime] => (state.boot, state.uptime) = (id.to_owned(), uptime.parse().ok()?),
                 ["systemd", ref words @ ..] => state.system = Some(words.concat()),
                 ["ephemeral", low, high] => state.ephemeral = Some(low.parse().ok()?..=high.parse().ok()?),
+                ["shutdown"] => state.is_shutdown_due = true,
                 ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
                 ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
                 ["mount", ref words @ ..] => state.mounts.extend(Mount::read(words)),

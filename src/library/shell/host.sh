@@ -4,6 +4,7 @@
 earlier=''
 if command -v ss >/dev/null; then earlier=$(ss -lntu) || exit 1; fi
 all_units "$@"
+[ ! -e /run/systemd/shutdown/scheduled ] || echo shutdown
 
 # A read of single bytes fails on this file.
 [ ! -e /proc/sys/net/ipv4/ip_local_port_range ] ||

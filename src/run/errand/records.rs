@@ -285,13 +285,25 @@ impl Records<'_, '_> {
         }
     }
 
-    /// A service that worked before a block does not work after it.
-    pub fn note_failed_check(&self, context: &ExecutionContext) {
+    /// The members that worked before a block are in doubt until they pass its check, which Ctrl-C may cut short.
+    /// Returns how many they are.
+    pub fn begin_check(&self, context: &ExecutionContext) -> usize {
         let is_check = context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
-        if let Some(node) = context.node().filter(|_| is_check) {
-            let roles = self.0.roles_of(node).into_iter();
-            let own = roles.filter(|it| it.service.module == *context.frame.module);
-            self.update(node, |it| it.members.extend(own));
+        let Some(node) = context.node().filter(|_| is_check) else {
+            return 0;
+        };
+        let mut own = self.0.roles_of(node);
+        own.retain(|it| it.service.module == *context.frame.module);
+        let count = own.len();
+        self.update(node, |it| it.members.extend(own));
+        count
+    }
+
+    pub fn pass_check(&self, context: &ExecutionContext, count: usize) {
+        if let Some(node) = context.node().filter(|_| count > 0) {
+            self.update(node, |it| {
+                it.members.truncate(it.members.len().saturating_sub(count))
+            });
         }
     }
 

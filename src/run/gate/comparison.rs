@@ -329,7 +329,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             }
             found.retain(|it| !elsewhere.contains(it));
             let is_final = |it: &Difference| match it {
-                Difference::CrashLoop(_) => true,
+                Difference::CrashLoop(_) | Difference::Shutdown => true,
                 Difference::Failed(_) => !is_booting,
                 Difference::Stopped(_) | Difference::NotFound(_) => {
                     !is_booting && progress.waited() >= SHORT_PATIENCE
