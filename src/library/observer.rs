@@ -11,8 +11,12 @@ pub(crate) const OBSERVER_MARK: &str = "quorate-observed: ";
 
 pub(crate) static OBSERVER_PROGRAM: LazyLock<String> =
     LazyLock::new(|| in_one_line(include_str!("shell/observe.sh")));
-static HOST_OBSERVER_PROGRAM: LazyLock<String> =
-    LazyLock::new(|| in_one_line(include_str!("shell/observe_host.sh")));
+static HOST_OBSERVER_PROGRAM: LazyLock<String> = LazyLock::new(|| {
+    in_one_line(concat!(
+        include_str!("shell/programs.sh"),
+        include_str!("shell/observe_host.sh")
+    ))
+});
 
 fn in_one_line(program: &str) -> String {
     let lines = program.lines().map(str::trim);
@@ -33,7 +37,7 @@ pub(crate) fn observe(command: &str, services: &str) -> String {
     format!("set -- {} {services}; {}", quote(command), *OBSERVER_PROGRAM)
 }
 
-/// Wraps a command, so that the host reports all units and listening sockets that it changes. The command sets the
+/// Wraps a command, so that the host reports all units, programs and listening sockets that it changes. The command sets the
 /// node's `environment` itself.
 pub(crate) fn observe_host(command: &str, environment: &BTreeMap<String, String>) -> String {
     // A search among the processes must not find the command's own words in the observer's arguments.

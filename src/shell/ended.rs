@@ -42,6 +42,11 @@ impl Ended {
                     ended.names.retain(|it| !merely_stopped.contains(it));
                     containers.retain(|it| !merely_stopped.contains(it));
                     ended.processes.truncate(killed_before);
+                    // A later command starts what an earlier one has killed.
+                    let words = Vec::from_iter(command.words.iter().flatten().map(|it| own_name(it)));
+                    ended
+                        .processes
+                        .retain(|it| !words.iter().any(|word| it.names(word)));
                 }
                 command.each_way(|words| {
                     ended.processes.extend(killed(words, command, &reading));
@@ -136,6 +141,13 @@ impl Ended {
     pub fn unit_names(&self) -> impl Iterator<Item = &str> {
         self.names()
             .filter(|name| !self.no_units.iter().any(|it| it == name))
+    }
+
+    /// Whether something was ended past systemd, such as with `pkill` or through a supervisor.
+    pub fn has_more_than_units(&self) -> bool {
+        let units = self.interrupted.iter().chain(&self.disabled);
+        self.unit_names()
+            .any(|name| units.clone().all(|it| bare(it) != name))
     }
 
     /// Whether a unit is ended only from the next boot on.
@@ -267,6 +279,8 @@ mod tests {
             ("systemctl restart app", "app.service", false),
             ("systemctl stop app && ./install.sh", "app.service", false),
             ("pkill app; nohup /opt/app &", "app.service", false),
+            ("pkill app\nnohup /opt/app &", "app.service", false),
+            ("pkill app\n./backup.sh", "app.service", true),
             ("systemctl stop app && rm -r /var/lib/app", "app.service", true),
             ("./backup.sh && systemctl stop app", "app.service", true),
             ("systemctl stop app\n./backup.sh", "app.service", true),

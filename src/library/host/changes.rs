@@ -1,8 +1,8 @@
 //! What a command has restarted or ended on its host, and how the host was before that.
 
-use super::{HostState, Port, Unit, is_usual_daemon};
+use super::{HostState, Port, Process, Unit, is_usual_daemon};
 
-/// The observer's lines: `unit NAME`, with `young` if it had run for less than a minute, and `port` as in a reading.
+/// The observer's lines: `unit NAME`, with `young` if it had run for less than a minute, and `program` and `port` as in a reading.
 #[derive(Debug, Default)]
 pub(crate) struct HostChanges {
     pub lost: Vec<String>,
@@ -26,7 +26,13 @@ impl HostChanges {
         let units = self
             .units()
             .map(|(name, _)| name.trim_end_matches(".service").to_owned());
-        units.chain(ports_of(&self.lost).iter().map(Port::name)).collect()
+        let mut names = Vec::from_iter(units.chain(ports_of(&self.lost).iter().map(Port::name)));
+        let unknown_host = HostState::default();
+        let programs = programs_of(&self.lost).filter(|it| it.is_background_work(&unknown_host));
+        if names.is_empty() {
+            names.extend(programs.map(|it| it.name));
+        }
+        names
     }
 
     /// The host before the command, as far as the command has changed it, and the names of what it has ended. A full reading
@@ -50,6 +56,17 @@ impl HostChanges {
                 }
                 unit.set_running();
             }
+        }
+        let started = Vec::from_iter(programs_of(&self.new).map(|it| it.id));
+        before.programs.retain(|it| !started.contains(&it.id));
+        for program in programs_of(&self.lost) {
+            let is_of_named_unit = program
+                .owner(&before)
+                .is_some_and(|it| names.contains(&it.replace(".service", "")));
+            if program.is_background_work(&before) && !is_of_named_unit {
+                names.push(program.name.clone());
+            }
+            before.programs.push(program);
         }
         let (mut lost, new) = (ports_of(&self.lost), ports_of(&self.new));
         lost.retain(|it| it.is_of_application(&before) && !it.may_be_client(now));
@@ -81,6 +98,11 @@ fn ports_of(lines: &[String]) -> Vec<Port> {
     ports
         .filter_map(|it| Port::read(&Vec::from_iter(it.split_whitespace())))
         .collect()
+}
+
+fn programs_of(lines: &[String]) -> impl Iterator<Item = Process> {
+    let programs = lines.iter().filter_map(|it| it.strip_prefix("program "));
+    programs.filter_map(|it| Process::read(&Vec::from_iter(it.split_whitespace())))
 }
 
 impl Unit {

@@ -3,9 +3,11 @@
 //! What was there and is gone is a difference, unless there is evidence that the runbook has ended it, or that it comes
 //! and goes by itself.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use super::processes::lost_programs;
+use super::sockets::lost_sockets;
 use super::{HostState, Unit};
 use crate::messages;
 
@@ -16,7 +18,7 @@ const STEADY_AFTER_CRASH: u64 = 30;
 /// So many crashes during one watch are a loop.
 const LOOP: u64 = 3;
 
-/// Each has the name of its unit, port, mount, address, link, route or rule.
+/// Each has the name of its unit, program, port, mount, address, link, route or rule.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Difference {
     Failed(String),
@@ -25,6 +27,7 @@ pub(crate) enum Difference {
     Shutdown,
     Stopped(String),
     NotFound(String),
+    Program(String),
     Starting(String),
     /// It runs, but has not yet for long enough.
     Unsteady(String),
@@ -54,7 +57,9 @@ impl fmt::Display for Difference {
             Difference::Failed(unit) => write!(out, "{unit} has failed"),
             Difference::CrashLoop(unit) => write!(out, "{unit} keeps crashing"),
             Difference::Shutdown => write!(out, "a shutdown is scheduled; `shutdown -c` cancels it"),
-            Difference::Stopped(unit) => write!(out, "{unit} {}", messages::no_longer_runs()),
+            Difference::Stopped(name) | Difference::Program(name) => {
+                write!(out, "{name} {}", messages::no_longer_runs())
+            }
             Difference::NotFound(unit) => write!(
                 out,
                 "{unit} {}, and its unit file is missing or masked",
@@ -87,11 +92,15 @@ pub(crate) struct Watch<'w> {
     excuse: &'w dyn Fn(&str) -> Option<Excuse>,
     /// Whether the runbook has ended a container or a process, whose ports no unit tells.
     pub expects_fewer_ports: bool,
+    /// Whether it has ended something that is no unit, such as a worker by the name that its supervisor has for it.
+    pub expects_fewer_programs: bool,
     /// Whether the runbook has removed a package.
     pub expects_removals: bool,
     first_restarts: BTreeMap<String, u64>,
     /// The last start of each unit, and the uptime at which that was first seen.
     starts: BTreeMap<String, (Option<u64>, u64)>,
+    /// The young processes that each program has had.
+    pub(super) launches: BTreeMap<String, BTreeSet<u32>>,
 }
 
 impl<'w> Watch<'w> {
@@ -100,9 +109,11 @@ impl<'w> Watch<'w> {
             before,
             excuse,
             expects_fewer_ports: false,
+            expects_fewer_programs: false,
             expects_removals: false,
             first_restarts: BTreeMap::new(),
             starts: BTreeMap::new(),
+            launches: BTreeMap::new(),
         }
     }
 
@@ -128,7 +139,9 @@ impl<'w> Watch<'w> {
         let failed = failed.filter(|it| !was_unwell(it.name()) && !self.is_unit_excused(it, now));
         found.extend(failed.map(|it| Difference::Failed(it.name().to_owned())));
         found.extend((now.is_shutdown_due && !before.is_shutdown_due).then_some(Difference::Shutdown));
+        found.extend(lost_programs(self, now));
         found.extend(self.lost_ports(now));
+        found.extend(lost_sockets(self, now));
         found.extend(self.lost_mounts(now));
         found.extend(self.lost_connections(now));
         found.sort();

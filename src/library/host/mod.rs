@@ -1,11 +1,14 @@
-//! What any host runs, whether or not a module knows it: units, listening ports, mounts, addresses and routes.
+//! What any host runs, whether or not a module knows it: units, programs, listening sockets, mounts, addresses and routes.
 
 mod changes;
+mod control_group;
 mod difference;
 mod mounts;
 mod network;
 mod ports;
+mod processes;
 mod restarted;
+mod sockets;
 #[cfg(test)]
 mod tests;
 
@@ -18,14 +21,21 @@ pub(crate) use difference::{Difference, Excuse, Watch};
 use mounts::Mount;
 use network::Network;
 use ports::Port;
+use processes::Process;
 pub(crate) use restarted::{Health, RestartedUnit};
+use sockets::Socket;
 
 use crate::value::{CommandLine, quote};
 
 /// Defines the shell functions `all_units` and `these_units`.
 pub(crate) static UNITS_PROGRAM: LazyLock<String> =
     LazyLock::new(|| without_comments(include_str!("../shell/units.sh")));
-static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| without_comments(include_str!("../shell/host.sh")));
+static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| {
+    without_comments(concat!(
+        include_str!("../shell/programs.sh"),
+        include_str!("../shell/host.sh")
+    ))
+});
 /// Prints a line `inhibitor WHO (WHY)` for each lock against a shutdown, and `stopped UNIT` for what a boot will start.
 pub(crate) static BEFORE_REBOOT_PROGRAM: LazyLock<String> =
     LazyLock::new(|| without_comments(include_str!("../shell/before_reboot.sh")));
@@ -59,7 +69,9 @@ pub(crate) struct HostState {
     /// What `systemctl is-system-running` says; `None` if systemd cannot be asked.
     system: Option<String>,
     units: Vec<Unit>,
+    programs: Vec<Process>,
     ports: Vec<Port>,
+    sockets: Vec<Socket>,
     ephemeral: Option<RangeInclusive<u16>>,
     mounts: BTreeMap<String, Mount>,
     network: Network,
@@ -118,6 +130,12 @@ impl HostState {
                 ["shutdown"] => state.is_shutdown_due = true,
                 ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
                 ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
+                ["program", ref words @ ..] => state.programs.extend(Process::read(words)),
+                [kind @ ("socket" | "unlinked"), path, ref group @ ..] => {
+                    state
+                        .sockets
+                        .push(Socket::new(path, kind == "socket", group.concat()));
+                }
                 ["mount", ref words @ ..] => state.mounts.extend(Mount::read(words)),
                 ref words => state.network.read(words),
             }
@@ -308,6 +326,11 @@ impl Unit {
 
     fn is_usual(&self) -> bool {
         is_usual_daemon(self.name())
+    }
+
+    /// An engine holds the processes and sockets of its containers, and Pacemaker those of its agents.
+    fn runs_others(&self) -> bool {
+        self.get("Delegate") == "yes" || self.name() == "pacemaker.service"
     }
 
     fn is_missing(&self) -> bool {

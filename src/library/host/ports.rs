@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use super::control_group::ControlGroup;
 use super::{Difference, HostState, Watch, is_usual_daemon};
 
 /// RPC services take any free UDP port of this range.
@@ -13,9 +14,9 @@ pub(super) struct Port {
     protocol: String,
     number: u16,
     is_public: bool,
-    /// The name of its process, and the control group of that. Either is empty if the login may not see it.
+    /// The name of its process; empty if the login may not see it.
     program: String,
-    group: String,
+    group: ControlGroup,
 }
 
 impl Port {
@@ -30,7 +31,7 @@ impl Port {
             number: number.parse().ok()?,
             is_public: *scope == "public",
             program: program.unwrap_or_default().to_owned(),
-            group: rest[usize::from(program.is_some())..].concat(),
+            group: ControlGroup(rest[usize::from(program.is_some())..].concat()),
         })
     }
 
@@ -43,32 +44,18 @@ impl Port {
             && (other.is_public || !self.is_public)
     }
 
-    /// The id of the user whose service manager has started its process.
-    fn manager(&self) -> Option<&str> {
-        let mut parts = self.group.split('/');
-        parts.find_map(|it| it.strip_prefix("user@")?.strip_suffix(".service"))
-    }
-
     /// The unit of its process.
     pub fn owner(&self, host: &HostState) -> Option<String> {
-        let mut units = self
-            .group
-            .split('/')
-            .filter(|it| it.ends_with(".service") || it.ends_with(".socket"));
-        match self.manager() {
-            Some(id) => Some(format!("{}/{}", host.lingering.get(id)?, units.nth(1)?)),
-            None => units.next().map(str::to_owned),
-        }
+        self.group.unit(host)
     }
 
     /// Whether it ends with a login. A server that somebody has left running in a session does not.
     fn is_of_session(&self, host: &HostState) -> bool {
-        if let Some(id) = self.manager() {
-            // `systemd-run` makes up such names.
-            return !host.lingering.contains_key(id) || self.group.contains("/run-");
+        if let Some(id) = self.group.manager() {
+            return !host.lingering.contains_key(id) || self.group.is_nameless();
         }
         let is_server = self.is_public && self.protocol == "tcp" && !self.program.starts_with("ssh");
-        self.group.contains("/user.slice/") && !is_server
+        self.group.is_of_user() && !is_server
     }
 
     /// Whether it belongs neither to a login nor to the operating system.

@@ -1,18 +1,19 @@
 # Prints the state of a host, for the comparison before and after work on it; `library/host` reads the lines. It follows
-# units.sh.
+# units.sh and programs.sh.
 # A client's socket for UDP looks like a server's, so one counts only if it lasts for the whole reading.
 earlier=''
 if command -v ss >/dev/null; then earlier=$(ss -lntu) || exit 1; fi
 all_units "$@"
 [ ! -e /run/systemd/shutdown/scheduled ] || echo shutdown
+programs || exit 1
 
 # A read of single bytes fails on this file.
 [ ! -e /proc/sys/net/ipv4/ip_local_port_range ] ||
     awk '{ print "ephemeral", $1, $2 }' /proc/sys/net/ipv4/ip_local_port_range || exit 1
 if command -v ss >/dev/null; then
-    sockets=$(ss -lntupe) || exit 1
-    printf '%s\n' "$earlier" now "$sockets" | awk '$1 == "now" { is_now = 1 } !is_now { was_open[$1 " " $5] = 1; next }
-    $1 == "tcp" || ($1 == "udp" && ($1 " " $5) in was_open) {
+    sockets=$(ss -lntuxpe) || exit 1
+    sockets=$(printf '%s\n' "$earlier" now "$sockets" | awk '$1 == "now" { is_now = 1 } !is_now { was_open[$1 " " $5] = 1; next }
+    $1 == "tcp" || ($1 == "udp" && ($1 " " $5) in was_open) || ($1 ~ /^u_s/ && $5 ~ /^\//) {
         port = $5; sub(/.*:/, "", port); owner = ""
         program = match($0, /users:[(][(]"[^" ]*/) ? "program=" substr($0, RSTART + 9, RLENGTH - 9) " " : ""
         if (match($0, /pid=[0-9]+/)) {
@@ -23,8 +24,13 @@ if command -v ss >/dev/null; then
         if (owner == "" && match($0, /cgroup:[^ ]*/)) owner = substr($0, RSTART, RLENGTH)
         sub(/^[^\/]*/, "", owner)
         line = "port " $1 " " port " " ($5 ~ /^(127[.]|[[]?::1]?:|[[]?::ffff:127[.])/ ? "local" : "public") " " program owner
+        if ($1 ~ /^u_s/) line = "socket " $5 " " owner
         if (!seen[line]++) print line
-    }' || exit 1
+    }') || exit 1
+    printf '%s\n' "$sockets" | while read -r kind name rest; do
+        [ "$kind" != socket ] || [ -S "$name" ] || kind=unlinked
+        [ -z "$kind" ] || printf '%s\n' "$kind $name $rest"
+    done
 else
     for table in tcp tcp6 udp udp6; do
         [ ! -e /proc/net/$table ] || awk -v protocol="${table%6}" '$4 == "0A" || ($4 == "07" && protocol == "udp") {

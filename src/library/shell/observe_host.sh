@@ -1,6 +1,6 @@
-# Runs a command, and reports the units and listening sockets that are lost or new afterwards. A restarted one is both.
-# The caller defines `prepare`, which sets the node's environment. The lines are joined into one, so each statement
-# ends with a semicolon.
+# Runs a command, and reports the units, programs and listening sockets that are lost or new afterwards. A restarted one is
+# both. It follows programs.sh, and the caller defines `prepare`, which sets the node's environment. The lines are joined into
+# one, so each statement ends with a semicolon.
 survey() {
     prepare;
     # Since version 236, systemd keeps a link while a unit runs. That is far cheaper than `systemctl show`.
@@ -14,6 +14,7 @@ survey() {
         systemctl show -p Id,ActiveState,MainPID,Transient "*.service";
     fi;
     echo;
+    programs;
     PATH=$PATH:/usr/sbin:/sbin;
     exec ss -lntue;
 } 2>/dev/null </dev/null;
@@ -26,6 +27,8 @@ after=$(survey);
     $0 == "after" { is_after = 1 };
     $1 == "link" && !sub(/invocation:/, "", $2) { is_passing["unit " $2] = 1; next };
     $1 == "link" && $2 ~ /[.]service$/ { note("unit " $2, $3); if (!is_after && $4 != "") age["unit " $2] = " young" };
+    $1 == "program" { if ($3 == "old" || is_after) age["program " $2] = substr($0, length($1 $2) + 2); note("program " $2, $2) };
+    $1 == "program" && $3 == "young" && !is_after { is_passing["program " $2] = 1 };
     /^[A-Za-z]+=/ { split($0, pair, "="); has[pair[1]] = pair[2] };
     NF == 0 && has["ActiveState"] == "active" && has["Transient"] != "yes" { note("unit " has["Id"], has["MainPID"]) };
     NF == 0 { split("", has) };

@@ -24,6 +24,13 @@ use crate::run::gate::overrides::TAKEN_OUT;
 use crate::transport::resume_names::REPEAT_AFTER_REPAIR;
 use crate::value::quote;
 
+/// What `begin_check` has noted.
+#[derive(Default)]
+pub(in crate::run) struct OpenCheck {
+    members: usize,
+    has_own_record: bool,
+}
+
 pub(in crate::run) struct Records<'r, 'w>(&'r Executor<'w>);
 
 impl<'w> Executor<'w> {
@@ -285,25 +292,37 @@ impl Records<'_, '_> {
         }
     }
 
-    /// The members that worked before a block are in doubt until they pass its check, which Ctrl-C may cut short.
-    /// Returns how many they are.
-    pub fn begin_check(&self, context: &ExecutionContext) -> usize {
+    /// The members that worked before a block are in doubt until they pass its check, which a kill may cut short.
+    pub fn begin_check(&self, context: &ExecutionContext) -> OpenCheck {
         let is_check = context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
         let Some(node) = context.node().filter(|_| is_check) else {
-            return 0;
+            return OpenCheck::default();
         };
         let mut own = self.0.roles_of(node);
         own.retain(|it| it.service.module == *context.frame.module);
-        let count = own.len();
+        let check = OpenCheck {
+            members: own.len(),
+            has_own_record: !own.is_empty() && self.keeps(node) && self.record(node).is_none(),
+        };
+        if check.has_own_record {
+            let mut returns = Returns::default();
+            returns.members.extend(own.iter().map(ServiceTarget::key));
+            self.save(node, &returns, None);
+        }
         self.update(node, |it| it.members.extend(own));
-        count
+        check
     }
 
-    pub fn pass_check(&self, context: &ExecutionContext, count: usize) {
-        if let Some(node) = context.node().filter(|_| count > 0) {
-            self.update(node, |it| {
-                it.members.truncate(it.members.len().saturating_sub(count))
-            });
+    pub fn pass_check(&self, context: &ExecutionContext, check: OpenCheck) {
+        let Some(node) = context.node().filter(|_| check.members > 0) else {
+            return;
+        };
+        self.update(node, |it| {
+            it.members
+                .truncate(it.members.len().saturating_sub(check.members))
+        });
+        if check.has_own_record {
+            self.close(node);
         }
     }
 

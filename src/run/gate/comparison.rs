@@ -10,18 +10,18 @@ use futures_util::stream::{self, StreamExt};
 
 use super::Baseline;
 use super::crash_watch::CrashWatch;
+use super::excuses::Excuses;
 use super::host_reading::{probe, read, read_host};
-use crate::check::meet;
+use super::members::find_lost_member;
 use crate::evaluate::{Reply, error_summary};
 use crate::inventory::NodeName;
 use crate::inventory::Revision;
 use crate::journal::{BEFORE_THE_WORK, EventKind, RunFailureKind};
-use crate::library::{Difference, Excuse, HostState, Watch};
+use crate::library::{Difference, Excuse, HostState};
 use crate::messages;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::progress::Progress;
-use crate::shell::Ended;
 use crate::value::{CommandKind, CommandLine, quote};
 
 /// The name for `--override`.
@@ -98,8 +98,8 @@ impl<'c, 'w> Comparison<'c, 'w> {
             .get(self.node)
             .cloned()
             .unwrap_or_default();
-        let ended = Ended::by(commands.iter().map(CommandLine::as_str));
-        by_hand.retain(|it| self.excuse(it, &ended).is_none());
+        let excuses = Excuses::after(&commands, run, self.node);
+        by_hand.retain(|it| excuses.of(it).is_none());
         if !by_hand.is_empty() {
             self.note(format!(
                 "running, but not enabled at boot: {}",
@@ -142,10 +142,18 @@ impl<'c, 'w> Comparison<'c, 'w> {
         if !self.run.is_dry_run() {
             self.start_behind_sockets(&baseline).await?;
             self.insist("after the work", async |there| {
-                match self.log_in_or_explain(there, &baseline).await? {
-                    None => self.compare(there, &baseline, self.patience()).await,
-                    fault => Ok(fault),
+                if let Some(fault) = self.log_in_or_explain(there, &baseline).await? {
+                    return Ok(Some(fault));
                 }
+                if let Some(fault) = self.compare(there, &baseline, self.patience()).await? {
+                    return Ok(Some(fault));
+                }
+                let lost = find_lost_member(self.run, there, &baseline).await?;
+                Ok(lost.map(|it| Fault {
+                    message: messages::host_differs(self.node, &it),
+                    log: "\n`quorate status` shows the members".to_owned(),
+                    has_lost_login: false,
+                }))
             })
             .await?;
         }
@@ -177,13 +185,16 @@ impl<'c, 'w> Comparison<'c, 'w> {
             .read_again(&self.context.further("what it leaves"), baseline)
             .await
             .ok()?;
-        let ended = self.ended(baseline);
-        let excuse = |name: &str| self.excuse(name, &ended);
-        let found = Watch::new(baseline.state.as_deref()?, &excuse).look(&now);
+        let excuses = self.excuses(baseline);
+        let excuse = |name: &str| excuses.of(name);
+        let found = excuses.watch(baseline.state.as_deref()?, &excuse).look(&now);
         let has_ended = |it: &Difference| {
             matches!(
                 it,
-                Difference::Stopped(_) | Difference::NotFound(_) | Difference::Port(_)
+                Difference::Stopped(_)
+                    | Difference::NotFound(_)
+                    | Difference::Program(_)
+                    | Difference::Port(_)
             )
         };
         let first = found.first().filter(|_| found.iter().all(has_ended))?;
@@ -196,9 +207,9 @@ impl<'c, 'w> Comparison<'c, 'w> {
         let Ok(now) = self.read_again(self.context, baseline).await else {
             return Some("its state cannot be read".to_owned());
         };
-        let ended = self.ended(baseline);
-        let excuse = |name: &str| self.excuse(name, &ended);
-        if let Some(first) = Watch::new(before, &excuse).look(&now).first() {
+        let excuses = self.excuses(baseline);
+        let excuse = |name: &str| excuses.of(name);
+        if let Some(first) = excuses.watch(before, &excuse).look(&now).first() {
             return Some(first.to_string());
         }
         if baseline.is_unwell {
@@ -291,10 +302,14 @@ impl<'c, 'w> Comparison<'c, 'w> {
         let Some(before) = baseline.state.as_deref() else {
             return Ok(None);
         };
-        let ended = self.ended(baseline);
-        let excuse = |name: &str| self.excuse_in(baseline, name, &ended);
-        let mut watch = Watch::new(before, &excuse);
-        (watch.expects_fewer_ports, watch.expects_removals) = (ended.has_unknown_ports, ended.has_removals);
+        let excuses = self.excuses(baseline);
+        let excuse = |name: &str| {
+            if baseline.spares_modules && excuses.is_of_module(name) {
+                return Some(Excuse::Ignored);
+            }
+            excuses.of(name)
+        };
+        let mut watch = excuses.watch(before, &excuse);
         let mut progress = Progress::new(self.run, there, "the host is as before", patience);
         let mut elsewhere = Vec::new();
         loop {
@@ -416,7 +431,10 @@ impl<'c, 'w> Comparison<'c, 'w> {
         }
         // A unit that has failed needs a repair. One that has ended in good order may come and go by itself.
         let ended = found.iter().filter_map(|it| match it {
-            Difference::Stopped(name) | Difference::NotFound(name) | Difference::Mount(name) => Some(name),
+            Difference::Stopped(name)
+            | Difference::NotFound(name)
+            | Difference::Program(name)
+            | Difference::Mount(name) => Some(name),
             _ => None,
         });
         let ended = Vec::from_iter(ended);
@@ -510,46 +528,8 @@ impl<'c, 'w> Comparison<'c, 'w> {
             .contains(&true)
     }
 
-    pub(super) fn ended(&self, baseline: &Baseline) -> Ended {
-        Ended::by(baseline.commands.iter().map(CommandLine::as_str))
-    }
-
-    pub(super) fn excuse(&self, name: &str, ended: &Ended) -> Option<Excuse> {
-        let settings = &self.run.plan.program.settings;
-        let is_left_stopped = self.run.state.borrow().stopped.in_order().iter().any(|it| {
-            let unit = settings.unit(&it.target.service.module, &it.target.service.name);
-            it.node == *self.node
-                && it.is_meant
-                && unit.is_some_and(|it| it.is_managed_as(name.trim_end_matches(".service")))
-        });
-        match self.run.plan.inventory.installation.ignores(name) {
-            true => Some(Excuse::Ignored),
-            false => (is_left_stopped || ended.has(name, meet)).then_some(Excuse::Ended),
-        }
-    }
-
-    fn excuse_in(&self, baseline: &Baseline, name: &str, ended: &Ended) -> Option<Excuse> {
-        let program = &self.run.plan.program;
-        let mut units = program
-            .settings
-            .units
-            .iter()
-            .filter(|it| !program.is_declared(&it.module));
-        if baseline.spares_modules
-            && units.any(|it| {
-                it.is_managed_as(name.trim_end_matches(".service")) && self.is_member_of(&it.module)
-            })
-        {
-            return Some(Excuse::Ignored);
-        }
-        self.excuse(name, ended)
-    }
-
-    fn is_member_of(&self, module: &str) -> bool {
-        self.run
-            .roles_of(self.node)
-            .iter()
-            .any(|it| it.service.module == module)
+    pub(super) fn excuses(&self, baseline: &Baseline) -> Excuses<'c, 'w> {
+        Excuses::after(&baseline.commands, self.run, self.node)
     }
 
     pub(super) async fn read_again(

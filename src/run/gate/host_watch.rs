@@ -1,4 +1,4 @@
-//! Watches the units and listening sockets of a host during commands whose effect is unknown.
+//! Watches the units, programs and listening sockets of a host during commands whose effect is unknown.
 //!
 //! If such a command restarts or ends something, the host is compared at the end of its block, since a later step may start
 //! what this one has stopped. From then on the command counts as a restart: each further host leaves its pools for its block.
@@ -15,6 +15,7 @@ use std::time::Duration;
 use super::Baseline;
 use super::comparison::Comparison;
 use super::host_reading::{read, read_host};
+use super::members::members_up;
 use super::state::{Disturbance, WatchedHosts};
 use crate::check::VerbDefinition;
 use crate::check::conventions::{
@@ -142,7 +143,7 @@ impl HostWatch<'_, '_> {
     }
 
     /// Returns whether the host could be read. The work may be the repair of a dead one.
-    pub async fn read_first_host(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+    pub async fn read_first_host(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) -> bool {
         let (there, mut command) = (context.further("before its block"), HostState::command(None));
         command.kind = CommandKind::BeforeNewLogin;
         if !self.0.may_probe(&there, node, &command) {
@@ -154,8 +155,10 @@ impl HostWatch<'_, '_> {
             self.state().first_host = None;
             return false;
         };
+        let members = members_up(self.0, &there, on, node).await;
         let pending = Disturbance {
             baseline: Baseline {
+                members,
                 state: Some(Rc::new(before)),
                 as_root,
                 spares_modules: true,
@@ -436,7 +439,9 @@ impl HostWatch<'_, '_> {
             return Ok(());
         };
         if comparison.baseline().is_none() {
-            comparison.set_baseline(pending.baseline);
+            comparison.set_baseline(pending.baseline.clone());
+            // If the run is killed while it waits, the next one must not take a broken host for the normal state.
+            Box::pin(self.0.records().note_baseline(node, &pending.baseline)).await;
         }
         comparison.end().await
     }

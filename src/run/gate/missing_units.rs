@@ -64,8 +64,8 @@ impl Comparison<'_, '_> {
         let Some(before) = baseline.state.as_deref() else {
             return Ok(());
         };
-        let ended = self.ended(baseline);
-        let excuse = |name: &str| self.excuse(name, &ended);
+        let excuses = self.excuses(baseline);
+        let excuse = |name: &str| excuses.of(name);
         units.retain(|it| excuse(it).is_none());
         let mut watch = Watch::new(before, &excuse);
         let mut progress = Progress::new(self.run, there, "its mounts are back", self.patience());

@@ -8,6 +8,7 @@ use super::tokens::Tokens;
 use crate::inventory::NodeName;
 use crate::journal::StepPlace;
 use crate::library::HostState;
+use crate::plan::ServiceTarget;
 use crate::value::CommandLine;
 
 #[derive(Debug, Clone, Default)]
@@ -34,6 +35,8 @@ pub(in crate::run) struct Baseline {
     pub is_unwell: bool,
     /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
     pub spares_modules: bool,
+    /// The services of modules in which the first host of an `on` was up.
+    pub members: Vec<ServiceTarget>,
 }
 
 /// What `host_watch` has learned.

@@ -85,7 +85,7 @@ impl Executor<'_> {
             && !is_left_out
             && included.is_ok()
             && watch.lacks_first_host(&inner, on)
-            && Box::pin(watch.read_first_host(&inner, &node)).await;
+            && Box::pin(watch.read_first_host(&inner, on, &node)).await;
         let mut outcome = match included {
             Ok(()) if watched.is_empty() && !is_first => self.scoped(inner, &on.body).await,
             Ok(()) => Box::pin(watch.block(inner, (on, &watched), context.turn.is_only_host)).await,

@@ -10,8 +10,8 @@ fn checks(runbook: &str) -> bool {
 #[test]
 fn runbook_sees_a_fact_unless_it_begins_with_an_underscore() {
     for (fact, is_visible) in [
-        ("old-code", true),
-        ("packages.old-code", true),
+        ("old-code(yes)", true),
+        ("packages.old-code(yes)", true),
         ("_version-changes([a])", false),
         ("packages._version-changes([a])", false),
     ] {

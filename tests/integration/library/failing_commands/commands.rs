@@ -65,8 +65,13 @@ pub fn of_library() -> Vec<ShellCommand> {
     // It needs real files and a real run; see `failing_programs.rs`.
     modules.retain(|(name, _)| name != "files");
     let mut programs = BTreeMap::from_iter(read("src/library/shell", "sh"));
-    // A host is read by both in one command.
-    programs.insert("host".to_owned(), programs["units"].clone() + &programs["host"]);
+    // These are sent in one command.
+    let background = programs.remove("programs").expect("it is in the repository");
+    programs.insert(
+        "host".to_owned(),
+        programs["units"].clone() + &background + &programs["host"],
+    );
+    programs.insert("observe_host".to_owned(), background + &programs["observe_host"]);
     let programs = programs.into_iter().map(|(name, text)| ShellCommand {
         title: format!("shell/{name}.sh"),
         statuses: vec![0],
