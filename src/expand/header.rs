@@ -95,12 +95,11 @@ impl Expander<'_> {
             .all_steps()
             .any(|step| self.plan.compares_host(&step.kind))
         {
-            lines.push("  After a reboot or upgrade, this script compares a host's units. Only a run also compares its ports, mounts,".to_owned());
-            lines.push("  addresses, routes, sockets, timers and login, and starts units that are behind a socket or not enabled.".to_owned());
-        }
-        if self.watches_hosts {
-            lines.push("  Around a command that quorate does not know, this script compares a host's units. Only a run also watches its".to_owned());
-            lines.push("  ports, and takes further hosts out of their pools once the command has restarted something.".to_owned());
+            lines.push("  After a reboot or upgrade, this script compares a host's units, TCP ports and programs. Only a run compares all its mounts,".to_owned());
+            lines.push(
+                "  addresses, routes and timers, and starts units that are behind a socket or not enabled."
+                    .to_owned(),
+            );
         }
         let follows_budgets = |kind: &StepKind| matches!(kind, StepKind::On(on) if on.mode.follows_budgets());
         if self.plan.all_steps().any(|step| follows_budgets(&step.kind)) {

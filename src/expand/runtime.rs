@@ -10,7 +10,8 @@ use super::names::Library;
 use super::options::takes_lock;
 use super::steps::lines::{function, single};
 use crate::library::{
-    BEFORE_REBOOT_PROGRAM, LOCK_PROGRAM, OBSERVER_PROGRAM, RELAY_PROGRAM, UNIT_PROGRAM, UNITS_PROGRAM,
+    BEFORE_REBOOT_PROGRAM, HOST_PROGRAM, LOCK_PROGRAM, OBSERVER_PROGRAM, RELAY_PROGRAM, UNIT_PROGRAM,
+    UNITS_PROGRAM,
 };
 use crate::plan::Plan;
 
@@ -225,6 +226,7 @@ pub(super) fn whole_runtime(is_simulated: bool) -> Vec<String> {
 
 /// The functions that print those programs for nodes that the library sends. `quorate run` sends the same.
 pub(super) fn node_programs(shell: &str) -> Vec<String> {
+    let whole_host = format!("whole_host() {{\n{}}}\nwhole_host", *HOST_PROGRAM);
     let programs = [
         (
             "lock_program",
@@ -237,6 +239,11 @@ pub(super) fn node_programs(shell: &str) -> Vec<String> {
             &UNIT_PROGRAM,
         ),
         ("units_program", "Reads the units of a node.", &UNITS_PROGRAM),
+        (
+            "host_program",
+            "Reads all of a node; it follows `units_program`.",
+            &whole_host,
+        ),
         (
             "reboot_program",
             "Lists what speaks against a reboot.",

@@ -44,8 +44,8 @@ pub(crate) use declared::{
 pub use error::FilterError;
 pub(crate) use error::show_line;
 pub(crate) use host::{
-    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostChanges, HostState,
-    READS_HOST, RestartedUnit, UNITS_PROGRAM, Watch,
+    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, HOST_PROGRAM, Health, HostChanges,
+    HostState, READS_HOST, RestartedUnit, UNITS_PROGRAM, Watch,
 };
 pub use json::JSON_PROGRAM;
 pub(crate) use lock::QUICK_CLAIM;

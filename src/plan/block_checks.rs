@@ -106,6 +106,16 @@ impl OnStep {
         })
     }
 
+    /// Whether the last change of its block starts or restarts this service.
+    pub(crate) fn ends_with_start_of(&self, plan: &Plan, service: &ServiceDefinition) -> bool {
+        let mut steps = host_steps(&self.body).into_iter().rev();
+        let last =
+            steps.find(|it| it.acts() && it.kind.bodies().is_empty() && plan.program.is_users_text(it.span));
+        matches!(last.map(|it| &it.kind), Some(StepKind::Service(call))
+            if matches!(call.action.node, ServiceAction::Start | ServiceAction::Restart)
+                && call.arguments.positional.iter().any(|it| describe(&it.node) == service.name))
+    }
+
     /// Whether the first host of such a block gets the `watch` of its services.
     pub(crate) fn may_activate(&self, plan: &Plan) -> bool {
         let mut services = plan.inventory.installation.services.iter();
@@ -118,7 +128,7 @@ impl OnStep {
         let program = &plan.program;
         let is_exempt = |step: &Step| match &step.kind {
             StepKind::Command(call) => {
-                !call.wants_canary()
+                (!call.wants_canary() && program.is_users_text(step.span))
                     || call.may_disconnect
                     || program.impact_of(call, &plan.arguments).takes_host_down
             }

@@ -133,8 +133,7 @@ impl Executor<'_> {
         let watch = self.gate().host_watch();
         if watch.doubts(context, call) {
             act.command.observes_host = true;
-            let outcome = self.send_command(context, call, &act).await;
-            return Box::pin(watch.after_probe(context, &act)).await.and(outcome);
+            return Box::pin(watch.send_probe(context, call, &act)).await;
         }
         act.command.observes_host = watch.applies(context, call);
         if act.command.observes_host {

@@ -103,11 +103,14 @@ impl Discovery {
             write_system(&key(name), system, &mut lines);
         }
         let mut names = BTreeSet::new();
-        for (unit, nodes) in &self.applications {
-            let mut name = service_name(unit);
+        let mut free_name = |mut name: String| {
             while !names.insert(name.clone()) {
                 name += "-2";
             }
+            name
+        };
+        for (unit, nodes) in &self.applications {
+            let name = free_name(service_name(unit));
             lines.push(format!(
                 "\n[services.{name}]\non = {}\nunit = {}",
                 quoted(nodes),
@@ -118,6 +121,14 @@ impl Discovery {
                 Some(command) => format!("works = {}", quoted(command)),
                 None => ASKS_FOR_WORKS.to_owned(),
             });
+        }
+        for (nodes, command) in &self.frontends {
+            let name = free_name("frontend".to_owned());
+            lines.push(format!(
+                "\n[services.{name}]\non = {}\nworks = {}",
+                quoted(nodes),
+                quoted(command)
+            ));
         }
         for (node, host) in &self.hosts {
             let is_grouped = self.groups.values().any(|nodes| nodes.contains(node));

@@ -166,6 +166,9 @@ impl Expander<'_> {
         if !gone.is_empty() {
             all.push(vec![format!("note_ended {gone}")]);
         }
+        if ended.has_more_than_units() || ended.names().any(|it| it.starts_with('/')) {
+            all.push(vec!["note_fewer_parts".to_owned()]);
+        }
         if ended.has_removals {
             all.push(vec!["note_removal".to_owned()]);
         }

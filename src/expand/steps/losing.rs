@@ -1,4 +1,4 @@
-use super::lines::{all_of, block, grouped, handing_over, scope, scope_without_status, single};
+use super::lines::{all_of, block, grouped, handing_over, scope, scope_without_status};
 use super::service::{Instances, Use, names_of};
 use super::word::Word;
 use crate::check::{Effect, Impact, ServiceDefinition};
@@ -102,8 +102,7 @@ impl Expander<'_> {
             return lines;
         }
         self.watches_units = true;
-        let ignored = self.plan.inventory.installation.ignored.iter();
-        let patterns: String = ignored.map(|it| format!(" {}", single(it))).collect();
+        let patterns = self.ignored_patterns("parts-of:");
         let work = if reads {
             all_of(vec![vec![format!("read_host{patterns}")], lines])
         } else {

@@ -135,6 +135,7 @@ impl Expander<'_> {
         if on.may_activate(plan) {
             lines.insert(0, "note_activation".to_owned());
         }
+        lines = self.comparing_first_host(on, lines);
         if !self.watches_hosts(on) {
             if !on.checked_groups(plan).is_empty() {
                 lines.insert(0, "note_tried".to_owned());
@@ -189,16 +190,56 @@ impl Expander<'_> {
             return lines;
         }
         (self.watches_units, self.watches_hosts) = (true, true);
-        let nodes = plan
-            .watched_groups()
-            .into_iter()
-            .fold(NodeSet::default(), NodeSet::with_all);
-        let nodes = node_words(&nodes);
-        let ignored = plan.inventory.installation.ignored.iter();
-        let patterns: String = ignored.map(|it| format!(" {}", single(it))).collect();
+        let (nodes, patterns) = (self.watched_nodes(), self.ignored_patterns("parts-of:"));
         let begin = format!("begin_watched {} {nodes}{patterns}", self.number_of_command(step));
         let watched = block("{", [lines, vec!["end_watched".to_owned()]].concat(), "}");
         all_of(vec![vec![begin], watched])
+    }
+
+    fn watched_nodes(&self) -> String {
+        let groups = self.plan.watched_groups().into_iter();
+        node_words(&groups.fold(NodeSet::default(), NodeSet::with_all))
+    }
+
+    /// What a comparison ignores, as further words: the inventory's patterns, and the units of modules after `prefix`.
+    pub fn ignored_patterns(&self, prefix: &str) -> String {
+        let program = &self.plan.program;
+        let units = program
+            .settings
+            .units
+            .iter()
+            .filter(|it| !program.is_declared(&it.module));
+        let names = units.flat_map(|it| it.names.iter().chain(&it.given_names));
+        let of_modules = BTreeSet::from_iter(names.map(|it| format!("{prefix}{it}")));
+        let patterns = self.plan.inventory.installation.ignored.iter().chain(&of_modules);
+        patterns.map(|it| format!(" {}", single(it))).collect()
+    }
+
+    /// Compares the first host of an `on` after its `lines`; see `run/gate/host_watch.rs`.
+    fn comparing_first_host(&self, on: &OnStep, mut lines: Vec<String>) -> Vec<String> {
+        let plan = self.plan;
+        let is_outer = |kind: &StepKind| match kind {
+            StepKind::On(outer) => !std::ptr::eq(&**outer, on),
+            other => matches!(other, StepKind::Outage { .. }),
+        };
+        let is_own_step = |it: &Step| it.id.0 < plan.step_count && !self.is_inside(it, is_outer);
+        if plan.inventory.is_simulated
+            || plan.watched_groups().is_empty()
+            || !on.compares_first_host(plan)
+            || !on.body.last().is_some_and(is_own_step)
+        {
+            return lines;
+        }
+        lines.insert(
+            0,
+            format!(
+                "read_first_host {}{}",
+                self.watched_nodes(),
+                self.ignored_patterns("")
+            ),
+        );
+        lines.push("compare_first_host".to_owned());
+        lines
     }
 
     fn await_return(&mut self, context: &CodegenContext, one: &Use) -> Lines {

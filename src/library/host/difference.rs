@@ -6,9 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use super::processes::lost_programs;
-use super::sockets::lost_sockets;
-use super::{HostState, Unit};
+use super::{HostState, Unit, lost_parts};
 use crate::messages;
 
 /// For how many seconds a service that has started must stay up.
@@ -33,6 +31,7 @@ pub(crate) enum Difference {
     Unsteady(String),
     Mount(String),
     ReadOnly(String),
+    Full(String),
     Port(String),
     Address(String),
     Lease(String),
@@ -69,6 +68,7 @@ impl fmt::Display for Difference {
             Difference::Unsteady(unit) => write!(out, "{unit} {}", messages::has_just_started()),
             Difference::Mount(path) => write!(out, "{path} is not mounted"),
             Difference::ReadOnly(path) => write!(out, "{path} is mounted read-only"),
+            Difference::Full(path) => write!(out, "the file system {path} is full"),
             Difference::Port(port) => write!(out, "nothing listens on {port}"),
             Difference::Address(address) => write!(out, "no host has the address {address}"),
             Difference::Lease(link) => write!(out, "{link} has no address"),
@@ -139,14 +139,21 @@ impl<'w> Watch<'w> {
         let failed = failed.filter(|it| !was_unwell(it.name()) && !self.is_unit_excused(it, now));
         found.extend(failed.map(|it| Difference::Failed(it.name().to_owned())));
         found.extend((now.is_shutdown_due && !before.is_shutdown_due).then_some(Difference::Shutdown));
-        found.extend(lost_programs(self, now));
-        found.extend(self.lost_ports(now));
-        found.extend(lost_sockets(self, now));
-        found.extend(self.lost_mounts(now));
-        found.extend(self.lost_connections(now));
+        found.extend(lost_parts(self, now));
         found.sort();
         found.dedup();
         found
+    }
+
+    /// The enabled units that the runbook has ended.
+    pub fn left_stopped(&self, now: &HostState) -> Vec<&str> {
+        let units = self.before.lasting_units().filter(|was| {
+            (self.excuse)(was.name()) == Some(Excuse::Ended)
+                && now
+                    .unit(was.name())
+                    .is_some_and(|it| it.is_enabled() && !it.runs() && !it.is_on_demand())
+        });
+        units.map(Unit::short_name).collect()
     }
 
     pub(super) fn is_excused(&self, name: &str) -> bool {

@@ -30,7 +30,7 @@ use crate::value::{CommandLine, quote};
 /// Defines the shell functions `all_units` and `these_units`.
 pub(crate) static UNITS_PROGRAM: LazyLock<String> =
     LazyLock::new(|| without_comments(include_str!("../shell/units.sh")));
-static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| {
+pub(crate) static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| {
     without_comments(concat!(
         include_str!("../shell/programs.sh"),
         include_str!("../shell/host.sh")
@@ -74,6 +74,8 @@ pub(crate) struct HostState {
     sockets: Vec<Socket>,
     ephemeral: Option<RangeInclusive<u16>>,
     mounts: BTreeMap<String, Mount>,
+    /// The mount points of local file systems with less than 10 MB left.
+    full: Vec<String>,
     network: Network,
     /// The users whose services run without a login, by their ids.
     lingering: BTreeMap<String, String>,
@@ -127,6 +129,7 @@ impl HostState {
                 ["boot", id, uptime] => (state.boot, state.uptime) = (id.to_owned(), uptime.parse().ok()?),
                 ["systemd", ref words @ ..] => state.system = Some(words.concat()),
                 ["ephemeral", low, high] => state.ephemeral = Some(low.parse().ok()?..=high.parse().ok()?),
+                ["full", path] => state.full.push(path.to_owned()),
                 ["shutdown"] => state.is_shutdown_due = true,
                 ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
                 ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
@@ -378,6 +381,16 @@ impl Unit {
             && !self.is_of_user()
             && pulled_by.iter().all(|it| self.get(it).is_empty())
     }
+}
+
+/// What a host has lost besides its units.
+fn lost_parts(watch: &mut Watch, now: &HostState) -> Vec<Difference> {
+    let mut found = processes::lost_programs(watch, now);
+    found.extend(watch.lost_ports(now));
+    found.extend(sockets::lost_sockets(watch, now));
+    found.extend(watch.lost_mounts(now));
+    found.extend(watch.lost_connections(now));
+    found
 }
 
 /// `sshd` and `ssh@1` are usual, and `cronicle` is an application.

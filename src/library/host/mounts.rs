@@ -88,6 +88,9 @@ impl Watch<'_> {
                 Some(it) if was.is_writable && !it.is_writable => {
                     lost.push(Difference::ReadOnly(path.clone()))
                 }
+                Some(_) if was.is_writable && now.full.contains(path) && !self.before.full.contains(path) => {
+                    lost.push(Difference::Full(path.clone()))
+                }
                 Some(_) => {}
             }
         }

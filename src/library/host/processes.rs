@@ -7,8 +7,6 @@ use super::control_group::ControlGroup;
 use super::{Difference, HostState, Watch, is_usual_daemon};
 
 const LAUNCHES_OF_A_LOOP: usize = 4;
-/// What a login or a link leaves behind.
-const HELPERS: &str = "SCREEN dhclient dhcpcd dirmngr gpg-agent keyboxd mosh-server scdaemon screen tmux";
 /// The daemons in whose units the programs of others end up.
 const LAUNCHERS: [&str; 3] = ["atd", "cron", "ssh"];
 
@@ -50,7 +48,7 @@ impl Process {
 
     /// Whether it should keep running, and the state of its unit would not show that it has ended.
     pub fn is_background_work(&self, host: &HostState) -> bool {
-        if !self.is_steady || is_usual_daemon(&self.name) || HELPERS.split(' ').any(|it| it == self.name) {
+        if !self.is_steady || is_usual_daemon(&self.name) {
             return false;
         }
         let Some(owner) = self.owner(host) else {

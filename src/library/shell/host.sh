@@ -76,6 +76,9 @@ fi
         exit !is_whole
     }' || exit 1
 
+# df fails if it may not see one of the file systems, and still prints the others.
+df -Pkl 2>/dev/null | awk 'NR > 1 && $2 > 200000 && $4 < 10000 && $3 > 0 && NF == 6 { print "full", $6 }' || exit 1
+
 if command -v ip >/dev/null; then
     label() {
         kind=$1

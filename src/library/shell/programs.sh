@@ -23,6 +23,8 @@ programs() {
         END {
             for (id in name) {
                 if (!is_kept(id) || name[id] == name[parent[id]] || name[id] ~ /^(ba|da|a|k|z)?sh$/) continue;
+                # What a login or a link leaves behind.
+                if (name[id] ~ /^(s[s]h|d[b]us-|g[p]g-|d[i]rmngr|k[e]yboxd|s[c]daemon|t[m]ux|S[C]REEN|m[o]sh-|d[h]client|d[h]cpcd)/) continue;
                 group = ""; file = "/proc/" id "/cgroup";
                 while ((getline line <file) > 0) if (line ~ /^0::|name=s[y]stemd:/ && line !~ /:\/$/) group = line;
                 close(file); sub(/^[^\/]*/, "", group);

@@ -346,7 +346,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             let is_final = |it: &Difference| match it {
                 Difference::CrashLoop(_) | Difference::Shutdown => true,
                 Difference::Failed(_) => !is_booting,
-                Difference::Stopped(_) | Difference::NotFound(_) => {
+                Difference::Stopped(_) | Difference::NotFound(_) | Difference::Full(_) => {
                     !is_booting && progress.waited() >= SHORT_PATIENCE
                 }
                 // A service that has only just started may be about to mount it.
@@ -360,6 +360,10 @@ impl<'c, 'w> Comparison<'c, 'w> {
             match found.first() {
                 None => {
                     progress.end(true);
+                    let stopped = watch.left_stopped(&now);
+                    if !stopped.is_empty() {
+                        self.note(format!("enabled, but left stopped: {}", stopped.join(", ")));
+                    }
                     for (name, unit) in now.restarted_since(before) {
                         CrashWatch(self.run).add_unit(self.context, name, unit, baseline.as_root);
                     }

@@ -1,6 +1,6 @@
 //! What a host may lack in a comparison: what the runbook has ended, and what the inventory ignores.
 
-use crate::check::meet;
+use crate::check::{UnitDefinition, meet};
 use crate::inventory::NodeName;
 use crate::library::{Excuse, HostState, Watch};
 use crate::run::executor::Executor;
@@ -36,7 +36,7 @@ impl<'r, 'w> Excuses<'r, 'w> {
                 && it.is_meant
                 && unit.is_some_and(|it| it.is_managed_as(name.trim_end_matches(".service")))
         });
-        match self.run.plan.inventory.installation.ignores(name) {
+        match self.run.plan.inventory.installation.ignores(name) || self.depends_on_role(name) {
             true => Some(Excuse::Ignored),
             false => (is_left_stopped || self.ended.has(name, meet)).then_some(Excuse::Ended),
         }
@@ -44,17 +44,23 @@ impl<'r, 'w> Excuses<'r, 'w> {
 
     /// Whether a unit is the host's member of a module's system.
     pub fn is_of_module(&self, name: &str) -> bool {
-        let program = &self.run.plan.program;
-        let is_member_of = |module: &str| {
-            self.run
-                .roles_of(self.node)
-                .iter()
-                .any(|it| it.service.module == module)
+        self.members()
+            .any(|it| it.is_managed_as(name.trim_end_matches(".service")))
+    }
+
+    /// Which of its several ports a member opens may depend on who leads. Its `after start` knows better.
+    fn depends_on_role(&self, name: &str) -> bool {
+        let Some(Ok(port)) = name.strip_prefix("tcp/").map(str::parse) else {
+            return false;
         };
-        program.settings.units.iter().any(|it| {
-            !program.is_declared(&it.module)
-                && it.is_managed_as(name.trim_end_matches(".service"))
-                && is_member_of(&it.module)
+        self.members()
+            .any(|it| it.ports.len() > 1 && it.ports.contains(&port))
+    }
+
+    fn members(&self) -> impl Iterator<Item = &UnitDefinition> {
+        let (program, roles) = (&self.run.plan.program, self.run.roles_of(self.node));
+        program.settings.units.iter().filter(move |unit| {
+            !program.is_declared(&unit.module) && roles.iter().any(|it| it.service.module == unit.module)
         })
     }
 }

@@ -5,7 +5,8 @@
 //! `rollout/canary.rs` sets the pace.
 //!
 //! The first host of an `on` is compared after any change. That finds what no watch shows: a port that a `restart` has not
-//! brought back, or a setting that refuses new logins while the run's own connection stays open.
+//! brought back, or a setting that refuses new logins while the run's own connection stays open. Every host must
+//! still count as up in its systems; see `members.rs`.
 
 use std::cell::RefMut;
 use std::collections::BTreeSet;
@@ -27,7 +28,7 @@ use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind, StepResult};
 use crate::library::{HostChanges, HostState};
 use crate::messages;
-use crate::plan::{OnStep, Step, StepKind, steps_within};
+use crate::plan::{OnStep, ServiceTarget, Step, StepKind, steps_within};
 use crate::run::act::Act;
 use crate::run::cleanup::Cleanups;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
@@ -123,43 +124,46 @@ impl HostWatch<'_, '_> {
         }
     }
 
-    pub fn lacks_first_host(&self, context: &ExecutionContext, on: &OnStep) -> bool {
+    /// Whether the host may be compared after this block, whatever that is seen to do.
+    pub fn may_compare(&self, context: &ExecutionContext, on: &OnStep) -> bool {
         let (run, Some(comparison)) = (self.0, Comparison::of(self.0, context)) else {
             return false;
         };
         let is_compared =
             comparison.baseline().is_some() || self.state().pending.contains_key(comparison.node);
-        let has_slow_ports = self.state().has_slow_ports;
-        let is_taken = self.state().first_host.is_some() && !has_slow_ports;
+        let groups = run.plan.watched_groups();
         !is_compared
-            && !is_taken
             && !run.is_dry_run()
-            && run
-                .plan
-                .watched_groups()
-                .iter()
-                .any(|it| it.contains(comparison.node))
+            && groups.iter().any(|it| it.contains(comparison.node))
             && on.compares_first_host(run.plan)
     }
 
-    /// Returns whether the host could be read. The work may be the repair of a dead one.
-    pub async fn read_first_host(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) -> bool {
+    /// Reads the first host, and asks on every host which members are up. Returns whether there is anything to compare.
+    pub async fn read_before_block(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) -> bool {
         let (there, mut command) = (context.further("before its block"), HostState::command(None));
         command.kind = CommandKind::BeforeNewLogin;
-        if !self.0.may_probe(&there, node, &command) {
+        let has_slow_ports = self.state().has_slow_ports;
+        let is_first = self.state().first_host.is_none() || has_slow_ports;
+        let (mut before, mut as_root) = (None, false);
+        if is_first && self.0.may_probe(&there, node, &command) {
+            self.state().first_host = Some(node.clone());
+            let reply;
+            (reply, as_root) = read_host(self.0, &there, command).await;
+            before = read(&reply).ok();
+            // The work may be the repair of a dead host.
+            if before.is_none() {
+                self.state().first_host = None;
+                return false;
+            }
+        }
+        let members = members_up(self.0, &there, on, node).await;
+        if before.is_none() && members.is_empty() {
             return false;
         }
-        self.state().first_host = Some(node.clone());
-        let (reply, as_root) = read_host(self.0, &there, command).await;
-        let Ok(before) = read(&reply) else {
-            self.state().first_host = None;
-            return false;
-        };
-        let members = members_up(self.0, &there, on, node).await;
         let pending = Disturbance {
             baseline: Baseline {
                 members,
-                state: Some(Rc::new(before)),
+                state: before.map(Rc::new),
                 as_root,
                 spares_modules: true,
                 ..Baseline::default()
@@ -272,11 +276,42 @@ impl HostWatch<'_, '_> {
             && run.plan.watched_groups().iter().any(|it| it.contains(node))
     }
 
-    pub async fn after_probe(&self, context: &ExecutionContext, act: &Act) -> Result<(), Interrupt> {
-        let Some(changes) = act.host_changes.take().filter(|it| !it.names().is_empty()) else {
-            return Ok(());
+    pub async fn send_probe(&self, context: &ExecutionContext, call: &CommandCall, act: &Act) -> StepOutcome {
+        let working = self.working_services(context).await;
+        let outcome = self.0.send_command(context, call, act).await;
+        self.after_probe(context, act, &working).await.and(outcome)
+    }
+
+    /// The declared services that work on the host.
+    async fn working_services(&self, context: &ExecutionContext) -> Vec<ServiceTarget> {
+        let (run, mut working) = (self.0, Vec::new());
+        for role in context.node().into_iter().flat_map(|it| run.roles_of(it)) {
+            let there = context.further("before the command").fresh(&role.service.module);
+            if let Some(test) = run.plan.program.works_test(&role.service)
+                && run.judge(&there, &test).await.is_ok_and(|it| it.holds())
+            {
+                working.push(role);
+            }
+        }
+        working
+    }
+
+    async fn after_probe(
+        &self,
+        context: &ExecutionContext,
+        act: &Act,
+        working: &[ServiceTarget],
+    ) -> Result<(), Interrupt> {
+        let mut names = match act.host_changes.take().filter(|it| !it.names().is_empty()) {
+            Some(changes) => self.reconstruct(context, &changes).await.1,
+            None => Vec::new(),
         };
-        let (_, names) = self.reconstruct(context, &changes).await;
+        for service in working {
+            let there = context.further("after the command");
+            if names.is_empty() && self.0.gate().watch().fails_its_test(&there, service).await {
+                names.push(service.name());
+            }
+        }
         if names.is_empty() {
             return Ok(());
         }
@@ -370,11 +405,18 @@ impl HostWatch<'_, '_> {
             ..it
         });
         // The first host has a whole reading, from before its block.
-        let whole = self.take_first_reading(node).map(|it| Baseline {
-            spares_modules: false,
-            ..it
-        });
-        if let Some(baseline) = whole.or(before).filter(|_| !is_stopped && !is_compared) {
+        let baseline = match (self.take_first_reading(node), before) {
+            (Some(first), Some(before)) if first.state.is_none() => Some(Baseline {
+                members: first.members,
+                ..before
+            }),
+            (Some(first), _) => Some(Baseline {
+                spares_modules: false,
+                ..first
+            }),
+            (None, before) => before,
+        };
+        if let Some(baseline) = baseline.filter(|_| !is_stopped && !is_compared) {
             self.state().pending.entry(node.clone()).or_insert(Disturbance {
                 baseline,
                 command: Some(command),

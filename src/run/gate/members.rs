@@ -14,7 +14,8 @@ use crate::shell::changes_through_client;
 const PATIENCE: Duration = Duration::from_secs(30);
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// The services whose systems show a host as up before its block. A module's own verbs may mean to change that.
+/// The services whose systems show a host as up before its block. A module's own verbs may mean to change that, and a
+/// start has its own wait.
 pub(super) async fn members_up(
     run: &Executor<'_>,
     there: &ExecutionContext,
@@ -26,7 +27,7 @@ pub(super) async fn members_up(
         let service = &role.service;
         let has_own_steps = steps_within(&on.body).any(|step| {
             step.acts() && matches!(&step.kind, StepKind::Verb { verb, .. } if verb.module == service.module)
-        });
+        }) || on.ends_with_start_of(run.plan, service);
         if service.members.is_some()
             && service.is_observable()
             && !run.plan.program.watches_hosts_of(service)

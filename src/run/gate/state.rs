@@ -35,7 +35,7 @@ pub(in crate::run) struct Baseline {
     pub is_unwell: bool,
     /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
     pub spares_modules: bool,
-    /// The services of modules in which the first host of an `on` was up.
+    /// The services of modules in which the host was up before its block.
     pub members: Vec<ServiceTarget>,
 }
 

@@ -81,13 +81,13 @@ impl Executor<'_> {
             }
         }
         let watched = watch.commands(&inner, on, &node);
-        let is_first = changes_host
+        let is_compared = changes_host
             && !is_left_out
             && included.is_ok()
-            && watch.lacks_first_host(&inner, on)
-            && Box::pin(watch.read_first_host(&inner, on, &node)).await;
+            && watch.may_compare(&inner, on)
+            && Box::pin(watch.read_before_block(&inner, on, &node)).await;
         let mut outcome = match included {
-            Ok(()) if watched.is_empty() && !is_first => self.scoped(inner, &on.body).await,
+            Ok(()) if watched.is_empty() && !is_compared => self.scoped(inner, &on.body).await,
             Ok(()) => Box::pin(watch.block(inner, (on, &watched), context.turn.is_only_host)).await,
             Err(interrupt) => Err(interrupt),
         };

@@ -3,12 +3,13 @@ hold_host() {
     hosts_out="$node ${hosts_out-}"
 }
 
-# Reads the units of the node, unless an earlier reading is still open. The arguments are patterns of units to ignore.
+# Reads the units of the node, unless an earlier reading is still open. The arguments are patterns of units to ignore;
+# after `parts-of:`, of units whose ports and programs are left to their module.
 read_host() {
     [ -z "$outage" ] && [ ! -e "$work/units.$node" ] || return 0
     grep -qsxF "$node" "$work/left" || is_none_left || return 1 # with the lock
     printf '%s\n' "$@" >"$work/ignored.$node"
-    read_units "$work/units.$node" all_units
+    read_units "$work/units.$node" "$(host_program)"
     case $? in
     # The work may be the repair of a dead node.
     2) say "  @host_not_compared($node, no answer)" ;;
@@ -34,8 +35,10 @@ list_differences() {
     [ ! -e "$work/removed.$node" ] || has_removals=1
     awk -v has_removals="$has_removals" '
         NR == FNR && $1 == "@" { boot = $2; has_manager = $3 != "-"; next }
-        NR == FNR { was[$1] = $2; sort[$1] = $3; crashes[$1] = $4; start[$1] = $6; next }
+        NR == FNR { was[$1] = $2; sort[$1] = $3; crashes[$1] = $4; start[$1] = $6; owner[$1] = $7; next }
         $1 == "@" { is_new_boot = $2 != boot; is_booting = $3 ~ /initializing|starting/; next }
+        { state[$1] = $2 }
+        $3 == "part" { next }
         {
             is_seen[$1] = 1; ran = was[$1] == "running" && sort[$1] ~ /enabled|plain|demand/
             if ($2 == "failed" && $3 != "passing" && has_manager && was[$1] !~ /failed|looping/) print (is_booting ? "wait" : "fault"), $1, $4, $6, "has failed"
@@ -45,17 +48,30 @@ list_differences() {
             else if ($2 != "running") print (is_booting ? "wait" : "gone"), $1, $4, $6, "@no_longer_runs()"
             else if ((is_new_boot || $6 != start[$1]) && sort[$1] != "demand") print "new", $1, $4 + 0, $6, "@has_just_started()"
         }
-        END { for (unit in was) if (!(unit in is_seen) && was[unit] == "running" && sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "@no_longer_runs()" }
+        END {
+            for (unit in was) {
+                if (was[unit] != "running" || unit in is_seen) continue
+                if (sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "@no_longer_runs()"
+                # A unit that is down has its own difference.
+                if (sort[unit] != "part" || (sort[owner[unit]] ~ /enabled|plain/ && state[owner[unit]] != "running")) continue
+                if (state[unit] == "") print "lack", unit, 0, 0, "is gone"
+                else if (state[unit] != "running") print "wait", unit, 0, 0, "@has_just_started()"
+            }
+        }
     ' "$1" "$work/units_now.$node" | sort | while read -r verdict unit rest; do
         if is_listed_unit "$work/ignored.$node" "$unit"; then continue; fi
-        find_unit "$1" "$unit" || unit_needs=''
+        find_unit "$1" "$unit" || unit_needs='' unit_kind=''
+        if [ "$unit_kind" = part ]; then
+            [ ! -e "$work/fewer.$node" ] || continue
+            if is_listed_unit "$work/ignored.$node" "$unit_needs" || is_listed_unit "$work/ignored.$node" "parts-of:$unit_needs"; then continue; fi
+        fi
         # What the runbook has ended counts again if a boot has started it, and it has failed.
         if is_ended_unit "$unit" && { [ "$verdict" != fault ] || grep -qF "$(sed 's/ [^ ]*$//; q' "$1")" "$work/units_now.$node"; }; then continue; fi
         printf '%s\n' "$verdict $unit $rest"
     done
 }
 
-# Waits up to five minutes until each service that ran runs again, and no unit has newly failed. What has started
+# Waits up to five minutes until each service that ran runs again with its parts, and no unit has newly failed. What has started
 # meanwhile must stay up for ten seconds, and is watched afterwards.
 compare_units() {
     set --
@@ -66,13 +82,14 @@ compare_units() {
     compared_since=$now steady_since=$now former_differences=''
     while :; do
         differences="gone $node 0 0 cannot be read"
-        if read_units "$work/units_now.$node" all_units "$@"; then differences=$(list_differences "$work/units.$node"); fi
+        if read_units "$work/units_now.$node" "$(host_program)" "$@"; then differences=$(list_differences "$work/units.$node"); fi
         now
         [ "$differences" = "$former_differences" ] || steady_since=$now former_differences=$differences
         case $newline$differences in
         "$newline") return 0 ;;
         *"${newline}fault "*) break ;;
         *"${newline}gone "*) [ "$((now - steady_since))" -le 10 ] || break ;;
+        *"${newline}lack "*) : >"$work/has_slow_parts" ;;
         *"${newline}wait "*) ;;
         *) if [ "$((now - steady_since))" -ge 10 ]; then
             printf '%s\n' "$differences" | while read -r _ unit unit_crashes _; do add_watch "unit.$unit" no "$unit $unit_crashes running -"; done

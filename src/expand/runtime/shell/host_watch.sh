@@ -67,7 +67,7 @@ begin_watched() {
     printf '%s\n' "$@" >"$work/ignored.$node"
     compare_left "$watched_command" || return 1
     [ ! -e "$work/restarts.$watched_command" ] || check_for_crashes || return 1
-    if read_units "$work/watched_units.$node" all_units; then is_watching=yes; fi
+    if read_units "$work/watched_units.$node" "$(host_program)"; then is_watching=yes; fi
 }
 
 # Keeps that reading for the end of the block if the command has restarted or ended a unit.
@@ -80,6 +80,7 @@ end_watched() {
         : >"$on/restarts"
         if [ ! -e "$work/units.$node" ] && [ ! -e "$work/pending.$node" ]; then
             mv "$work/watched_units.$node" "$work/pending.$node"
+            [ ! -e "$work/first.$node" ] || mv "$work/first.$node" "$work/pending.$node"
             echo "$watched_command" >"$work/cause.$node"
         fi
     fi
@@ -90,10 +91,10 @@ end_watched() {
 look_since() {
     earlier_units=$1
     set --
-    while read -r unit unit_state _; do
-        [ "$unit_state" != running ] || set -- "$@" "$unit"
+    while read -r unit unit_state unit_kind _; do
+        [ "$unit_state" != running ] || [ "$unit_kind" = part ] || set -- "$@" "$unit"
     done <"$earlier_units"
-    read_units "$work/units_now.$node" all_units "$@" || return 0
+    read_units "$work/units_now.$node" "$(host_program)" "$@" || return 0
     list_differences "$earlier_units"
 }
 
@@ -105,13 +106,36 @@ end_watched_block() {
         [ "$tolerated" = 0 ] || rm -f "$work/pending.$node" "$work/left.$node"
         return 0
     fi
-    differences=$(look_since "$work/pending.$node" | cut -d ' ' -f 1 | sort -u)
+    differences=$(look_since "$work/pending.$node" | sed 's/ .*//; s/lack/gone/' | sort -u)
     if [ "$on_nodes" != "$node" ] || [ "$differences" != gone ]; then
         compare_pending
     else
         : >"$work/stops.$(cat "$work/cause.$node")"
     fi
     go_on_skipping
+}
+
+# Reads the first of these nodes before its block, and every further one if a part was slow to return. The other
+# arguments are patterns of units to ignore.
+read_first_host() {
+    rm -f "$work/first.$node"
+    case " $1 " in *" $node "*) ;; *) return 0 ;; esac
+    shift
+    [ ! -e "$work/units.$node" ] && [ ! -e "$work/pending.$node" ] || return 0
+    mkdir "$on/first_host" 2>/dev/null || [ -e "$on/has_slow_parts" ] || return 0
+    printf '%s\n' "$@" >"$work/first_ignored.$node"
+    read_units "$work/first.$node" "$(host_program)" || rm -rf "$work/first.$node" "$on/first_host"
+}
+
+# Compares it afterwards. One that has failed, or was skipped, shows nothing about the block.
+compare_first_host() {
+    [ -e "$work/first.$node" ] || { is_well; return; }
+    is_well || { rm -rf "$work/first.$node" "$on/first_host"; return 1; }
+    mv "$work/first_ignored.$node" "$work/ignored.$node"
+    mv "$work/first.$node" "$work/pending.$node"
+    rm -f "$work/has_slow_parts"
+    compare_pending || return 1
+    [ ! -e "$work/has_slow_parts" ] || : >"$on/has_slow_parts"
 }
 
 compare_pending() {

@@ -5,9 +5,10 @@ probe_as_login() {
     probe "$node" "$1"
 }
 
-# Reads units of the current node into a file. Arguments: the file, a function of `units_program`, and its units. Returns 2
+# Reads units of the current node into a file. Arguments: the file, `these_units` or `host_program`, and units. Returns 2
 # if the node does not answer. The first line has @, the boot id and the state of systemd. Each other has the name, state,
-# kind, crashes, launch and start of a unit, and the units that it needs.
+# kind, crashes, launch and start of a unit, and the units that it needs. Ports, sockets, mounts and background programs
+# have such lines too, of the kind `part`; `library/host` has the rules of a run.
 read_units() {
     (
         units_file=$1 units_command=$(units_program)$newline$2 limit='' for_service=''
@@ -22,6 +23,23 @@ read_units() {
         esac
         awk -F '\t' '
             function or_dash(text) { return text == "" ? "-" : text }
+            function add_part(name, state, owner) { if (!is_added[name]++) rows = rows "\n" name " " state " part - - - " owner }
+            function unversioned(name) { sub(/[0-9].*/, "*", name); return name }
+            function is_service(unit) { return sort_of[unit] ~ /enabled|plain/ && unit != "pacemaker.service" }
+            { words = split($0, word, " "); owner = match($0, /[^\/ ]*[.]service/) ? substr($0, RSTART, RLENGTH) : "" }
+            { is_of_login = /\/session-[^\/ ]*[.]scope/; is_own = is_service(owner) && !runs_others[owner] }
+            /^ephemeral / { first_random = word[2] + 0; last_random = word[3] + 0 }
+            /^port tcp / && (word[3] + 0 < first_random || word[3] + 0 > last_random) {
+                if (is_service(owner) || (is_of_login && word[4] == "public" && !/program=ssh/)) add_part("tcp/" word[3], "running", owner)
+            }
+            /^socket / && !/\/tmp\// && is_own { add_part(unversioned(word[2]), "running", owner) }
+            /^mount rw / && word[5] == "config" { is_configured[word[3]] = 1 }
+            /^full / && (word[2] == "/" || word[2] in is_configured) { rows = rows "\nspace-in:" word[2] " failed once - - -" }
+            /^mount / && word[5] == "config" && word[3] !~ /\\/ { add_part(word[3], "running", "") }
+            /^program / && (is_of_login || (owner != "" && sort_of[owner] == "" && owner !~ /^user@/) || is_transient[owner] || (is_own && word[4] == "child")) {
+                name = unversioned(word[words]); if (copies[name]++) name = name "#" copies[name]
+                add_part(name, word[3] == "old" ? "running" : "starting", owner)
+            }
             /^boot / { split($0, field, " "); boot = field[2] }
             /^systemd/ { manager = $0; gsub(/ /, ":", manager) }
             /^unit / {
@@ -42,6 +60,7 @@ read_units() {
                 else if (has["UnitFileState"] == "static" && has["FragmentPath"] ~ /^(\/usr)?\/lib\// &&
                     has["WantedBy"] has["RequiredBy"] has["BoundBy"] == "") sort = "helper"
                 else sort = "plain"
+                sort_of[unit] = sort; runs_others[unit] = has["Delegate"] == "yes"; is_transient[unit] = has["Transient"] == "yes"
                 rows = rows "\n" unit " " state " " sort " " or_dash(has["NRestarts"]) " " or_dash(has["InactiveExitTimestampMonotonic"])
                 rows = rows " " or_dash(has["ActiveEnterTimestampMonotonic"]) " " has["PartOf"] " " has["Requires"] " " has["BindsTo"]
             }
@@ -160,10 +179,17 @@ note_removal() {
     : >"$work/removed.$node"
 }
 
+# Remembers that the runbook has ended something that is no unit. Nothing tells which ports and programs that had.
+note_fewer_parts() {
+    : >"$work/fewer.$node"
+}
+
 # Whether a unit matches a pattern of a file.
 is_listed_unit() {
-    [ -e "$1" ] || return 1
+    [ -e "$1" ] && [ -n "$2" ] || return 1
     while read -r unit_pattern; do
+        [ -n "$unit_pattern" ] || continue
+        if fits_glob "${2%#*}" "$unit_pattern"; then return 0; fi
         if fits_glob "${2#*/}" "$unit_pattern" || fits_glob "${2#*/}" "$unit_pattern.service"; then return 0; fi
     done <"$1"
     return 1

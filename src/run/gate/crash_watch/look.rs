@@ -254,7 +254,11 @@ impl CrashWatch<'_, '_> {
     }
 
     /// Whether a declared service fails its `works` command. One lost answer is no failure.
-    async fn fails_its_test(&self, there: &ExecutionContext, target: &ServiceTarget) -> bool {
+    pub(in crate::run::gate) async fn fails_its_test(
+        &self,
+        there: &ExecutionContext,
+        target: &ServiceTarget,
+    ) -> bool {
         let run = self.0;
         let Some(test) = run.plan.program.works_test(&target.service) else {
             return false;
