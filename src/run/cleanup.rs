@@ -195,7 +195,11 @@ impl Executor<'_> {
             if cleanup.returns_to_pools() {
                 Box::pin(self.recovery().start_again(std::mem::take(&mut restored))).await;
             }
-            if self.leave_out(&cleanup.context).is_err() {
+            if let Err(left_out) = self.leave_out(&cleanup.context) {
+                // A block that has not passed its check is not done.
+                if cleanup.only_checks() && outcome.is_ok() {
+                    outcome = Err(left_out);
+                }
                 continue;
             }
             let why = match &outcome {

@@ -76,7 +76,9 @@ impl HostWatch<'_, '_> {
     /// Whether a host that has finished its block shows that these commands are safe.
     pub fn is_proof(&self, node: &NodeName, commands: &[&CommandCall]) -> bool {
         let state = self.state();
-        (commands.is_empty() || state.tried.contains(node)) && !state.failing.contains(node)
+        (commands.is_empty() || state.tried.contains(node))
+            && !state.failing.contains(node)
+            && !self.0.is_left_out_host(node)
     }
 
     /// The first host of a rollout gets the `watch` of its services, even if nothing is seen to restart there.
