@@ -4,7 +4,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use regex::Captures;
 
-use super::{Reading, is_mark, own_name};
+use super::{CommandText, Reading, is_mark, own_name, read_command};
 use crate::diagnostic::{Problems, Span, Spanned};
 use crate::lazy_regex::LazyRegex;
 use crate::library::MODULES;
@@ -26,6 +26,7 @@ pub(crate) struct ClientRule {
 
 /// A `program` statement of a shipped module. These apply without `use`, so each is parsed only when a command needs it.
 struct ShippedRule {
+    module: &'static str,
     text: &'static str,
     /// Its words before the first option.
     names: Vec<&'static str>,
@@ -35,13 +36,14 @@ struct ShippedRule {
 static SHIPPED: LazyLock<Vec<ShippedRule>> = LazyLock::new(|| {
     let starts = MODULES.iter().flat_map(|module| {
         let found = module.text.match_indices("\nprogram ");
-        found.map(|(at, _)| &module.text[at + 1..])
+        found.map(|(at, _)| (module.name, &module.text[at + 1..]))
     });
-    let rules = starts.map(|text| {
+    let rules = starts.map(|(module, text)| {
         let further = text.split_inclusive('\n').skip(1);
         let further = further.take_while(|line| line.starts_with([' ', ']']));
         let length = text.find('\n').map_or(text.len(), |it| it + 1) + further.map(str::len).sum::<usize>();
         ShippedRule {
+            module,
             text: &text[..length],
             names: text[..length]
                 .split_whitespace()
@@ -97,6 +99,21 @@ pub(crate) fn names_client(reading: &Reading, own: &[ClientRule]) -> bool {
         .filter_map(|it| it.words.first())
         .flatten();
     programs.any(|program| rule_of(program, own).is_some())
+}
+
+/// Whether a text changes the system of a module through a client. A user's own client may be that of any system.
+pub(crate) fn changes_through_client(text: &str, module: &str, own: &[ClientRule]) -> bool {
+    let mut changes = false;
+    for command in &read_command(&CommandText::given(text, 0)).commands {
+        command.each_way(|words| {
+            let mut shipped = SHIPPED
+                .iter()
+                .filter(|it| it.names.contains(&short_name(words[0])));
+            changes |= client_effect(words, "", own).is_some_and(|it| it != ClientEffect::Reads)
+                && shipped.all(|it| it.module == module);
+        });
+    }
+    changes
 }
 
 fn short_name(program: &str) -> &str {

@@ -2,10 +2,7 @@
 
 use super::acting::changes_something;
 use super::clients::{ClientEffect, client_effect};
-use super::{
-    ClientRule, CommandText, Reading, Simple, WrappedCommand, behind, is_harmless, managed, operands,
-    own_name, read_command,
-};
+use super::{ClientRule, Reading, Simple, WrappedCommand, behind, is_harmless, managed, operands, own_name};
 
 /// What a command may restart, or cut off for a moment.
 #[derive(Debug, PartialEq, Eq)]
@@ -53,17 +50,6 @@ pub(crate) fn may_disturb_host(reading: &Reading, clients: &[ClientRule]) -> boo
                 .any(|it| ["systemctl", "service"].contains(&it))
     };
     opacity_of(reading.commands.iter().filter(|it| !manages_units(it)), clients) != Opacity::Plain
-}
-
-/// Whether a text changes a system through a client that a module describes.
-pub(crate) fn changes_through_client(text: &str, clients: &[ClientRule]) -> bool {
-    let mut changes = false;
-    for command in &read_command(&CommandText::given(text, 0)).commands {
-        command.each_way(|words| {
-            changes |= client_effect(words, "", clients).is_some_and(|it| it != ClientEffect::Reads);
-        });
-    }
-    changes
 }
 
 /// Whether an option of `systemctl` turns it to the manager of a user or a container.

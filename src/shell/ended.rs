@@ -5,6 +5,7 @@ use super::services::Killed;
 use super::{CommandText, killed, managed, operands, own_name, read_command};
 
 const UNIT_TYPES: &str = ".service .socket .timer .path .target .mount .automount .swap .slice .scope";
+const INTERPRETERS: &str = "java node perl php python ruby";
 
 /// Units, containers, processes, mounts, links, addresses and routes. A later start takes a name off again.
 #[derive(Debug, Default)]
@@ -43,7 +44,13 @@ impl Ended {
                     containers.retain(|it| !merely_stopped.contains(it));
                     ended.processes.truncate(killed_before);
                     // A later command starts what an earlier one has killed.
-                    let words = Vec::from_iter(command.words.iter().flatten().map(|it| own_name(it)));
+                    let mut words = Vec::from_iter(command.words.iter().flatten().map(|it| own_name(it)));
+                    if !words
+                        .first()
+                        .is_some_and(|it| INTERPRETERS.split(' ').any(|name| it.starts_with(name)))
+                    {
+                        words.truncate(1);
+                    }
                     ended
                         .processes
                         .retain(|it| !words.iter().any(|word| it.names(word)));
@@ -143,11 +150,17 @@ impl Ended {
             .filter(|name| !self.no_units.iter().any(|it| it == name))
     }
 
-    /// Whether something was ended past systemd, such as with `pkill` or through a supervisor.
-    pub fn has_more_than_units(&self) -> bool {
+    /// What was ended without systemd, such as with `pkill` or through a supervisor.
+    pub fn besides_units(&self) -> impl Iterator<Item = &str> {
         let units = self.interrupted.iter().chain(&self.disabled);
         self.unit_names()
-            .any(|name| units.clone().all(|it| bare(it) != name))
+            .filter(move |name| units.clone().all(|it| bare(it) != *name))
+    }
+
+    /// What was started or mounted without systemd.
+    pub fn started_besides_units(&self) -> impl Iterator<Item = &str> {
+        let names = self.started.iter().map(String::as_str);
+        names.filter(|name| !name.is_empty() && self.launched.iter().all(|it| bare(it) != *name))
     }
 
     /// Whether a unit is ended only from the next boot on.
@@ -280,7 +293,7 @@ mod tests {
             ("systemctl stop app && ./install.sh", "app.service", false),
             ("pkill app; nohup /opt/app &", "app.service", false),
             ("pkill app\nnohup /opt/app &", "app.service", false),
-            ("pkill app\n./backup.sh", "app.service", true),
+            ("pkill app\n./backup.sh /var/lib/app", "app.service", true),
             ("systemctl stop app && rm -r /var/lib/app", "app.service", true),
             ("./backup.sh && systemctl stop app", "app.service", true),
             ("systemctl stop app\n./backup.sh", "app.service", true),

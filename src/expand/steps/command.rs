@@ -166,8 +166,14 @@ impl Expander<'_> {
         if !gone.is_empty() {
             all.push(vec![format!("note_ended {gone}")]);
         }
-        if ended.has_more_than_units() || ended.names().any(|it| it.starts_with('/')) {
-            all.push(vec!["note_fewer_parts".to_owned()]);
+        let mounts = ended.names().filter(|it| it.starts_with('/'));
+        let parts = words(ended.besides_units().chain(mounts).collect());
+        if !parts.is_empty() {
+            all.push(vec![format!("note_parts_ended {parts}")]);
+        }
+        let parts = words(ended.started_besides_units().collect());
+        if !parts.is_empty() {
+            all.push(vec![format!("note_parts_started {parts}")]);
         }
         if ended.has_removals {
             all.push(vec!["note_removal".to_owned()]);

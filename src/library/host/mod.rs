@@ -331,9 +331,11 @@ impl Unit {
         is_usual_daemon(self.name())
     }
 
-    /// An engine holds the processes and sockets of its containers, and Pacemaker those of its agents.
+    /// An engine holds the processes and sockets of its containers, and Pacemaker those of its resources.
     fn runs_others(&self) -> bool {
-        self.get("Delegate") == "yes" || self.name() == "pacemaker.service"
+        self.get("Delegate") == "yes"
+            || self.name() == "pacemaker.service"
+            || self.get("DropInPaths").contains("pacemaker")
     }
 
     fn is_missing(&self) -> bool {

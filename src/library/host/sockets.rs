@@ -48,5 +48,9 @@ fn must_open(watch: &Watch, socket: &Socket, now: &HostState) -> bool {
         .any(|it| it.group.unit(now) == owner && before.sockets.iter().all(|old| old.path != it.path));
     let comes_and_goes =
         socket.path.contains("/tmp/") || unit.is_usual() || unit.is_on_demand() || unit.runs_others();
-    !has_successor && !comes_and_goes && now.runs(unit.name()) && !watch.is_unit_excused(unit, now)
+    !has_successor
+        && !comes_and_goes
+        && !watch.expects_fewer_programs
+        && now.runs(unit.name())
+        && !watch.is_unit_excused(unit, now)
 }

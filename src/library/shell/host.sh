@@ -76,8 +76,10 @@ fi
         exit !is_whole
     }' || exit 1
 
-# df fails if it may not see one of the file systems, and still prints the others.
-df -Pkl 2>/dev/null | awk 'NR > 1 && $2 > 200000 && $4 < 10000 && $3 > 0 && NF == 6 { print "full", $6 }' || exit 1
+# Only disks are asked, since a file system that a server or a program provides may hang. df fails if it may not see one of
+# them, and still prints the others.
+disks=$(awk '$(NF - 1) ~ /^\/dev\// { print $5 }' /proc/self/mountinfo) || exit 1
+df -Pk / $disks 2>/dev/null | awk 'NR > 1 && $2 > 200000 && $4 < 10000 && $3 > 0 && NF == 6 && !seen[$6]++ { print "full", $6 }' || exit 1
 
 if command -v ip >/dev/null; then
     label() {

@@ -398,10 +398,12 @@ impl Records<'_, '_> {
 
     async fn review_host(&self, node: &NodeName, failure: Option<&RunFailure>) {
         let run = self.0;
-        let work = run.out.hosts.borrow().get(node).cloned().unwrap_or_default();
+        let mut work = run.out.hosts.borrow().get(node).cloned().unwrap_or_default();
         let mut returns = self.returns(node);
         self.keep_owed_blocks(node, &mut returns);
         let baseline = run.state.borrow().gate.uncompared().remove(node);
+        work.members
+            .extend(baseline.iter().flat_map(|it| it.members.clone()));
         let is_silent = failure
             .is_some_and(|it| it.kind == RunFailureKind::Unreachable && it.node.as_ref() == Some(node));
         let mut fault = work.fault.clone();

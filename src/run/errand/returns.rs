@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::check::conventions::is_called_by_name;
 use crate::evaluate::Frame;
 use crate::library::HostState;
-use crate::plan::{Plan, Step, StepKind, steps_within};
+use crate::plan::{Plan, ServiceTarget, Step, StepKind, steps_within};
 use crate::run::cleanup::{Cleanup, Due};
 use crate::run::execution_context::ExecutionContext;
 use crate::run::gate::Baseline;
@@ -88,6 +88,8 @@ pub(super) fn blocks_in(steps: &[Step]) -> Vec<Block<'_>> {
 impl Returns {
     /// The first reading stays.
     pub fn include_baseline(&mut self, baseline: &Baseline) {
+        self.members
+            .extend(baseline.members.iter().map(ServiceTarget::key));
         if self.before.is_none() {
             self.before = baseline.state.as_ref().map(|it| it.text.clone());
             self.as_root = baseline.as_root;

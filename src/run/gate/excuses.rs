@@ -23,7 +23,7 @@ impl<'r, 'w> Excuses<'r, 'w> {
     pub fn watch<'a>(&self, before: &'a HostState, excuse: &'a dyn Fn(&str) -> Option<Excuse>) -> Watch<'a> {
         let mut watch = Watch::new(before, excuse);
         watch.expects_fewer_ports = self.ended.has_unknown_ports;
-        watch.expects_fewer_programs = self.ended.has_more_than_units();
+        watch.expects_fewer_programs = self.ended.besides_units().next().is_some();
         watch.expects_removals = self.ended.has_removals;
         watch
     }

@@ -410,6 +410,7 @@ impl HostWatch<'_, '_> {
         let baseline = match (self.take_first_reading(node), before) {
             (Some(first), Some(before)) if first.state.is_none() => Some(Baseline {
                 members: first.members,
+                commands: first.commands,
                 ..before
             }),
             (Some(first), _) => Some(Baseline {

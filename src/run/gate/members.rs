@@ -48,11 +48,11 @@ pub(super) async fn find_lost_member(
 ) -> Result<Option<String>, Interrupt> {
     let (node, gate) = (run.current_node(there)?, run.gate());
     let clients = &run.plan.program.settings.programs;
-    let mut commands = baseline.commands.iter();
-    if baseline.members.is_empty() || commands.any(|it| changes_through_client(it.as_str(), clients)) {
-        return Ok(None);
-    }
     for member in &baseline.members {
+        let mut commands = baseline.commands.iter();
+        if commands.any(|it| changes_through_client(it.as_str(), &member.service.module, clients)) {
+            continue;
+        }
         // A member that the run has taken down has its own wait.
         if gate.tokens_of(member).contains(node) || !run.group_of(&member.service).contains(node) {
             continue;

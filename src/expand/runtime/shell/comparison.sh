@@ -62,7 +62,11 @@ list_differences() {
         if is_listed_unit "$work/ignored.$node" "$unit"; then continue; fi
         find_unit "$1" "$unit" || unit_needs='' unit_kind=''
         if [ "$unit_kind" = part ]; then
-            [ ! -e "$work/fewer.$node" ] || continue
+            # A mount has no owner. Nothing tells which of the other parts an ended process had.
+            case $unit_needs$unit in
+            /*) if is_listed_unit "$work/ended_parts.$node" "$unit"; then continue; fi ;;
+            *) if grep -qsv '^/' "$work/ended_parts.$node"; then continue; fi ;;
+            esac
             if is_listed_unit "$work/ignored.$node" "$unit_needs" || is_listed_unit "$work/ignored.$node" "parts-of:$unit_needs"; then continue; fi
         fi
         # What the runbook has ended counts again if a boot has started it, and it has failed.

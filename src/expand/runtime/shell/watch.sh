@@ -168,6 +168,7 @@ note_ended() {
 
 # Takes units off that list.
 note_started() {
+    note_parts_started "${1%.service}"
     [ -e "$work/ended.$node" ] || return 0
     list_units "$@" >"$work/started.$node"
     awk 'FILENAME ~ /started[.][^\/]*$/ { is_started[$0] = 1; next } !($0 in is_started)' "$work/started.$node" "$work/ended.$node" >"$work/watch.$node"
@@ -179,9 +180,15 @@ note_removal() {
     : >"$work/removed.$node"
 }
 
-# Remembers that the runbook has ended something that is no unit. Nothing tells which ports and programs that had.
-note_fewer_parts() {
-    : >"$work/fewer.$node"
+# Remembers the mounts, processes and containers that the runbook has ended.
+note_parts_ended() {
+    printf '%s\n' "$@" >>"$work/ended_parts.$node"
+}
+
+note_parts_started() {
+    [ -e "$work/ended_parts.$node" ] || return 0
+    grep -vxF "$(printf '%s\n' "$@")" "$work/ended_parts.$node" >"$work/parts.$node" || :
+    mv "$work/parts.$node" "$work/ended_parts.$node"
 }
 
 # Whether a unit matches a pattern of a file.
