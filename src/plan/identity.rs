@@ -8,6 +8,7 @@ use similar::{Algorithm, DiffOp, capture_diff_slices};
 use super::outline::{PathParts, identify_step};
 use super::step::{Plan, Step, StepId, StepKind, steps_within};
 use crate::evaluate::describe;
+use crate::inventory::NodeSet;
 
 /// The names under which a journal knows the steps of a plan. A step keeps the name that it had before an edit.
 #[derive(Debug, Clone, Default)]
@@ -64,19 +65,28 @@ impl StepNames {
     /// A take-out is named after the hosts that need it, and a changed inventory has others. It keeps the name that
     /// `journaled` finds around its verb.
     pub fn keep_take_outs(&mut self, plan: &Plan, journaled: impl Fn(&str) -> Option<String>) {
-        let mut known = HashMap::new();
+        let mut take_outs: BTreeMap<String, Vec<(StepId, String)>> = BTreeMap::new();
         for step in plan.all_steps() {
             // Only a condition that the planner has added stands at the same place as its body.
             if let StepKind::If(_, body, _) = &step.kind
                 && let [call] = &body[..]
                 && call.span == step.span
-                && let Some(name) = known
-                    .entry(identify_step(&call.kind))
-                    .or_insert_with_key(|it| journaled(it))
-                && name.starts_with("if $node in ")
-                && name.split(" (").next() != Some(&identify_step(&step.kind))
             {
-                self.names.insert(step.id, name.clone());
+                let steps = take_outs.entry(identify_step(&call.kind)).or_default();
+                steps.push((step.id, identify_step(&step.kind)));
+            }
+        }
+        let hosts = |name: &str| NodeSet::expand(name.strip_prefix("if $node in ")?).ok();
+        for (verb, steps) in take_outs {
+            let Some(name) = journaled(&verb) else { continue };
+            let plain = name.split(" (").next().unwrap_or_default();
+            let Some(former) = hosts(plain) else { continue };
+            // Several modules may have a verb of this name, each for its own hosts.
+            let is_unchanged = steps.iter().any(|it| it.1 == plain);
+            for (id, own) in steps {
+                if !is_unchanged && hosts(&own).is_some_and(|it| !it.intersection(&former).is_empty()) {
+                    self.names.insert(id, name.clone());
+                }
             }
         }
     }

@@ -26,7 +26,7 @@ read_units() {
             function add_part(name, state, owner) { if (!is_added[name]++) rows = rows "\n" name " " state " part - - - " owner }
             function unversioned(name) { sub(/[0-9].*/, "*", name); return name }
             function is_service(unit) { return sort_of[unit] ~ /enabled|plain/ && unit != "pacemaker.service" }
-            { words = split($0, word, " "); owner = match($0, /[^\/ ]*[.]service/) ? substr($0, RSTART, RLENGTH) : "" }
+            { last = split($0, word, " "); owner = match($0, /[^\/ ]*[.]service/) ? substr($0, RSTART, RLENGTH) : "" }
             { is_of_login = /\/session-[^\/ ]*[.]scope/; is_own = is_service(owner) && !runs_others[owner] }
             /^ephemeral / { first_random = word[2] + 0; last_random = word[3] + 0 }
             /^port tcp / && (word[3] + 0 < first_random || word[3] + 0 > last_random) {
@@ -37,7 +37,7 @@ read_units() {
             /^full / && (word[2] == "/" || word[2] in is_configured) { rows = rows "\nspace-in:" word[2] " failed once - - -" }
             /^mount / && word[5] == "config" && word[3] !~ /\\/ { add_part(word[3], "running", "") }
             /^program / && (is_of_login || (owner != "" && sort_of[owner] == "" && owner !~ /^user@/) || is_transient[owner] || (is_own && word[4] == "child")) {
-                name = unversioned(word[words]); if (copies[name]++) name = name "#" copies[name]
+                name = unversioned(word[last]); if (copies[name]++) name = name "#" copies[name]
                 add_part(name, word[3] == "old" ? "running" : "starting", owner)
             }
             /^boot / { split($0, field, " "); boot = field[2] }
