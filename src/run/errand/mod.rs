@@ -21,7 +21,7 @@ use super::gate::Baseline;
 use super::gate::comparison::Comparison;
 use super::gate::overrides::TAKEN_OUT;
 use super::progress::Progress;
-use crate::check::conventions::{ON_PUT_BACK, is_called_by_name};
+use crate::check::conventions::{ON_LEAVE_POOLS, ON_PUT_BACK, is_called_by_name};
 use crate::inventory::{Absence, Errand, LEAVING, NodeName, OUT, UNKNOWN};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::RestartedUnit;
@@ -332,9 +332,22 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         if self.record().is_some_and(|it| it.is_of_run()) {
             run.gate().watch().look_last(context).await?;
         }
-        if returns.is_of_script {
-            self.end_what_is_left(&run.plan.calls_of(|name| name == ON_PUT_BACK))
-                .await?;
+        let mut by_modules = run.plan.calls_of(|name| name == ON_PUT_BACK);
+        if !returns.is_of_script {
+            // A stored block would also undo what an operator has done in a pool since. Only `put-back` may do that.
+            let is_unasked = run.environment.patience.is_some() && returns.as_root;
+            by_modules.retain(|call| {
+                let StepKind::Verb { verb, .. } = &call.kind else {
+                    return false;
+                };
+                let (drain, count) = (format!("{}.{ON_LEAVE_POOLS}", verb.module), owed.len());
+                owed.retain(|(_, block)| !is_unasked || block.verb != drain);
+                owed.len() < count
+            });
+        }
+        self.end_what_is_left(&by_modules).await?;
+        if !returns.is_of_script && !by_modules.is_empty() {
+            self.require_up(&pools).await?;
         }
         let cleanups = Cleanups::default();
         for (there, block) in owed {
