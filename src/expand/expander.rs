@@ -66,6 +66,7 @@ pub(crate) struct Expander<'a> {
     /// Whether the script watches units that are no services.
     pub watches_units: bool,
     pub watches_hosts: bool,
+    pub compares_hosts: bool,
     /// Functions of the shell that were written for this runbook.
     pub shell_functions: Vec<Vec<String>>,
 }
@@ -117,6 +118,7 @@ impl<'a> Expander<'a> {
             has_plain_stops: false,
             watches_units: false,
             watches_hosts: false,
+            compares_hosts: false,
             shell_functions: Vec::new(),
         }
     }

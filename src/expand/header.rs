@@ -95,9 +95,9 @@ impl Expander<'_> {
             .all_steps()
             .any(|step| self.plan.compares_host(&step.kind))
         {
-            lines.push("  After a reboot or upgrade, this script compares a host's units, TCP ports and programs. Only a run compares all its mounts,".to_owned());
+            lines.push("  After a reboot or upgrade, this script compares a host's units, TCP ports, programs and network. Only a run compares".to_owned());
             lines.push(
-                "  addresses, routes and timers, and starts units that are behind a socket or not enabled."
+                "  all its mounts and timers, and starts units that are behind a socket or not enabled."
                     .to_owned(),
             );
         }

@@ -150,6 +150,7 @@ pub(super) fn shell_library(features: ShellFeatures) -> Vec<String> {
         include_str!("runtime/shell/commands.sh"),
         include_str!("runtime/shell/comparison.sh"),
         include_str!("runtime/shell/endings.sh"),
+        include_str!("runtime/shell/flaws.sh"),
         include_str!("runtime/shell/flow.sh"),
         include_str!("runtime/shell/host_watch.sh"),
         include_str!("runtime/shell/installation.sh"),

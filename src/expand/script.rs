@@ -154,6 +154,10 @@ impl Expander<'_> {
         if self.watches_hosts {
             last_checks.push("compare_last");
         }
+        let judge_flaws = format!("judge_all_flaws{}", self.ignored_by_inventory());
+        if self.compares_hosts {
+            last_checks.push(&judge_flaws);
+        }
         if self.watches_units
             || self
                 .services

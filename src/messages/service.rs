@@ -37,6 +37,8 @@ messages! {
     see_inhibitors(node) = "see `systemd-inhibit --list` on {node}; to reboot anyway, pass --override inhibited=WHY";
     inhibitors_unread(node) = "cannot read which programs block a reboot of {node}";
     boot_starts(units) = "stopped now, but the reboot will start: {units}";
+    state_unread() = "its state cannot be read";
+    member_lost(service) = "{service} no longer counts as up";
     host_differs(node, differences) = "{node} is not as it was before: {differences}";
     read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";

@@ -106,8 +106,29 @@ impl OnStep {
         })
     }
 
+    /// Whether the runbook changes nothing after this statement.
+    pub(crate) fn is_last_change(&self, plan: &Plan) -> bool {
+        let mut changes = plan.steps.iter().filter(|it| it.acts());
+        let last = changes.next_back().map(|it| &it.kind);
+        matches!(last, Some(StepKind::On(on)) if std::ptr::eq(&**on, self))
+            && !changes.any(|it| matches!(it.kind, StepKind::Finally(_)))
+    }
+
+    /// Whether a member that is up before the block is checked after it. A module's own verbs may mean to take it down, and
+    /// a start has its own wait.
+    pub(crate) fn checks_member(&self, plan: &Plan, service: &ServiceDefinition) -> bool {
+        let is_own_verb = |step: &Step| {
+            step.acts() && matches!(&step.kind, StepKind::Verb { verb, .. } if verb.module == service.module)
+        };
+        service.members.is_some()
+            && service.is_observable()
+            && !plan.program.watches_hosts_of(service)
+            && !steps_within(&self.body).any(is_own_verb)
+            && !self.ends_with_start_of(plan, service)
+    }
+
     /// Whether the last change of its block starts or restarts this service.
-    pub(crate) fn ends_with_start_of(&self, plan: &Plan, service: &ServiceDefinition) -> bool {
+    fn ends_with_start_of(&self, plan: &Plan, service: &ServiceDefinition) -> bool {
         let mut steps = host_steps(&self.body).into_iter().rev();
         let last =
             steps.find(|it| it.acts() && it.kind.bodies().is_empty() && plan.program.is_users_text(it.span));

@@ -21,6 +21,8 @@ pub(crate) struct Ended {
     disabled: Vec<String>,
     /// The names that are of mounts or of the network.
     no_units: Vec<String>,
+    /// Whether a link, an address or a route is among them.
+    pub has_network_parts: bool,
     /// Whether a package was removed. Nothing tells which units that had.
     pub has_removals: bool,
     /// Whether a container or a process is among them. No unit tells which ports those had.
@@ -72,6 +74,7 @@ impl Ended {
                     ended.note_units(words);
                     if ["umount", "ip", "ifdown"].contains(&own_name(words[0])) {
                         ended.no_units.extend(names.clone());
+                        ended.has_network_parts |= !is_start && own_name(words[0]) != "umount";
                     }
                     merely_stopped.retain(|it| !names.contains(it));
                     let is_for_good = words.iter().any(|it| ["disable", "mask", "rm"].contains(it));

@@ -182,6 +182,14 @@ impl Expander<'_> {
         self.with_until(context, one, line).map(Some)
     }
 
+    /// The question whether the member on the current node is up.
+    pub fn ask_is_up(&mut self, one: &Use) -> Result<String, ExpandError> {
+        let code = format!("{}, place", self.members_call(&one.service)?);
+        Ok(self
+            .questions
+            .add("put_is_up", &format!("up {}", one.name), &code))
+    }
+
     /// A line that asks for a token, with what gives tokens back: the question of the guard, its words, for
     /// how long it must hold, and the question which members are surely gone.
     fn with_until(

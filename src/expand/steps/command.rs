@@ -175,6 +175,9 @@ impl Expander<'_> {
         if !parts.is_empty() {
             all.push(vec![format!("note_parts_started {parts}")]);
         }
+        if ended.has_network_parts {
+            all.push(vec!["note_rewiring".to_owned()]);
+        }
         if ended.has_removals {
             all.push(vec!["note_removal".to_owned()]);
         }

@@ -101,7 +101,7 @@ impl Expander<'_> {
         if self.plan.inventory.is_simulated || !context.has_node() {
             return lines;
         }
-        self.watches_units = true;
+        (self.watches_units, self.compares_hosts) = (true, true);
         let patterns = self.ignored_patterns("parts-of:");
         let work = if reads {
             all_of(vec![vec![format!("read_host{patterns}")], lines])

@@ -6,10 +6,12 @@ use super::lines::{all_of, block, single};
 use super::node_block::node_words;
 use super::service::{Use, names_of};
 use super::step::Lines;
+use crate::evaluate::describe;
 use crate::expand::codegen_context::CodegenContext;
 use crate::expand::expander::Expander;
 use crate::inventory::NodeSet;
 use crate::plan::{OnStep, Step, StepKind, identify_step, steps_within};
+use crate::shell::changes_through_client;
 use crate::syntax::{CommandCall, Mode, OnOption};
 
 impl Expander<'_> {
@@ -130,12 +132,20 @@ impl Expander<'_> {
     }
 
     /// Ends the `lines` of a host's block, and holds the host out of its pools meanwhile once its commands restart something.
-    pub fn watched_block(&mut self, context: &CodegenContext, on: &OnStep, mut lines: Vec<String>) -> Lines {
+    pub fn watched_block(&mut self, context: &CodegenContext, on: &OnStep, lines: Vec<String>) -> Lines {
+        let mut lines = self.drained_block(context, on, lines)?;
+        if self.compares_hosts && on.is_last_change(self.plan) {
+            lines.push(format!("judge_flaws{}", self.ignored_by_inventory()));
+        }
+        Ok(lines)
+    }
+
+    fn drained_block(&mut self, context: &CodegenContext, on: &OnStep, mut lines: Vec<String>) -> Lines {
         let plan = self.plan;
         if on.may_activate(plan) {
             lines.insert(0, "note_activation".to_owned());
         }
-        lines = self.comparing_first_host(on, lines);
+        lines = self.comparing_first_host(context, on, lines)?;
         if !self.watches_hosts(on) {
             if !on.checked_groups(plan).is_empty() {
                 lines.insert(0, "note_tried".to_owned());
@@ -189,7 +199,7 @@ impl Expander<'_> {
         {
             return lines;
         }
-        (self.watches_units, self.watches_hosts) = (true, true);
+        (self.watches_units, self.watches_hosts, self.compares_hosts) = (true, true, true);
         let (nodes, patterns) = (self.watched_nodes(), self.ignored_patterns("parts-of:"));
         let begin = format!("begin_watched {} {nodes}{patterns}", self.number_of_command(step));
         let watched = block("{", [lines, vec!["end_watched".to_owned()]].concat(), "}");
@@ -211,12 +221,22 @@ impl Expander<'_> {
             .filter(|it| !program.is_declared(&it.module));
         let names = units.flat_map(|it| it.names.iter().chain(&it.given_names));
         let of_modules = BTreeSet::from_iter(names.map(|it| format!("{prefix}{it}")));
-        let patterns = self.plan.inventory.installation.ignored.iter().chain(&of_modules);
+        let of_modules = String::from_iter(of_modules.iter().map(|it| format!(" {}", single(it))));
+        self.ignored_by_inventory() + &of_modules
+    }
+
+    pub fn ignored_by_inventory(&self) -> String {
+        let patterns = self.plan.inventory.installation.ignored.iter();
         patterns.map(|it| format!(" {}", single(it))).collect()
     }
 
-    /// Compares the first host of an `on` after its `lines`; see `run/gate/host_watch.rs`.
-    fn comparing_first_host(&self, on: &OnStep, mut lines: Vec<String>) -> Vec<String> {
+    /// Compares the first host of an `on` after its `lines`, and each host's members; see `run/gate/host_watch.rs`.
+    fn comparing_first_host(
+        &mut self,
+        context: &CodegenContext,
+        on: &OnStep,
+        mut lines: Vec<String>,
+    ) -> Lines {
         let plan = self.plan;
         let is_outer = |kind: &StepKind| match kind {
             StepKind::On(outer) => !std::ptr::eq(&**outer, on),
@@ -228,8 +248,9 @@ impl Expander<'_> {
             || !on.compares_first_host(plan)
             || !on.body.last().is_some_and(is_own_step)
         {
-            return lines;
+            return Ok(lines);
         }
+        self.compares_hosts = true;
         lines.insert(
             0,
             format!(
@@ -239,7 +260,33 @@ impl Expander<'_> {
             ),
         );
         lines.push("compare_first_host".to_owned());
-        lines
+        let commands = steps_within(&on.body).filter_map(|step| match &step.kind {
+            StepKind::Command(call) => {
+                let known = self.known_text(context, &call.command);
+                Some(known.unwrap_or_else(|| describe(&call.command.node).replace("\"", "")))
+            }
+            _ => None,
+        });
+        let (commands, clients) = (Vec::from_iter(commands), &plan.program.settings.programs);
+        let members = self.roles(|service| {
+            let mut commands = commands.iter();
+            on.checks_member(plan, service)
+                && !commands.any(|it| changes_through_client(it, &service.module, clients))
+        });
+        for one in &members {
+            let question = self.ask_is_up(one)?;
+            let group = plan
+                .inventory
+                .group(&one.service.group)
+                .cloned()
+                .unwrap_or_default();
+            lines.insert(
+                0,
+                format!("note_member {} {question} {}", one.name, node_words(&group)),
+            );
+            lines.push(format!("compare_member {} {question}", one.name));
+        }
+        Ok(lines)
     }
 
     fn await_return(&mut self, context: &CodegenContext, one: &Use) -> Lines {

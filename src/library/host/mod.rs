@@ -33,6 +33,7 @@ pub(crate) static UNITS_PROGRAM: LazyLock<String> =
 pub(crate) static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| {
     without_comments(concat!(
         include_str!("../shell/programs.sh"),
+        include_str!("../shell/flaws.sh"),
         include_str!("../shell/host.sh")
     ))
 });
@@ -81,6 +82,18 @@ pub(crate) struct HostState {
     lingering: BTreeMap<String, String>,
     /// Whether `shutdown` has scheduled a reboot or a power-off.
     is_shutdown_due: bool,
+    /// `None` if the reading has not looked for any: it lacked root, or is from a release up to 0.4.
+    flaws: Option<Vec<Flaw>>,
+    /// What services have lately written, as `PATH:UID`.
+    written: Vec<String>,
+}
+
+/// A fault that has not stopped anything yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Flaw {
+    /// Of its server, unit or file.
+    pub name: String,
+    pub text: String,
 }
 
 /// The properties of a unit that `systemctl show` has given a value.
@@ -88,9 +101,11 @@ pub(crate) struct HostState {
 struct Unit(BTreeMap<String, String>);
 
 impl HostState {
-    /// The command that reads a host. It also lists the units of an earlier reading.
+    /// The command that reads a host. It also looks at the units and written paths of an earlier reading.
     pub fn command(earlier: Option<&HostState>) -> CommandLine {
-        HostState::command_with(earlier.iter().flat_map(|it| it.lasting_units()).map(Unit::name))
+        let units = earlier.iter().flat_map(|it| it.lasting_units()).map(Unit::name);
+        let paths = earlier.iter().flat_map(|it| &it.written).map(String::as_str);
+        HostState::command_with(units.chain(paths))
     }
 
     /// The same with these units, which systemd may have forgotten.
@@ -130,6 +145,12 @@ impl HostState {
                 ["systemd", ref words @ ..] => state.system = Some(words.concat()),
                 ["ephemeral", low, high] => state.ephemeral = Some(low.parse().ok()?..=high.parse().ok()?),
                 ["full", path] => state.full.push(path.to_owned()),
+                ["flaws"] => state.flaws = Some(Vec::new()),
+                ["flaw", name, ref words @ ..] => state.flaws.as_mut()?.push(Flaw {
+                    name: name.to_owned(),
+                    text: words.join(" "),
+                }),
+                ["written", path] => state.written.push(path.to_owned()),
                 ["shutdown"] => state.is_shutdown_due = true,
                 ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
                 ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
@@ -189,6 +210,15 @@ impl HostState {
             let is_new = self.boot != before.boot || unit.started() != was.started();
             is_new.then(|| (unit.name().to_owned(), RestartedUnit::running(unit.restarts())))
         })
+    }
+
+    pub fn flaws(&self) -> impl Iterator<Item = &Flaw> {
+        self.flaws.iter().flatten()
+    }
+
+    pub fn flaws_since(&self, before: &HostState) -> impl Iterator<Item = &Flaw> {
+        let is_new = |flaw: &&Flaw| before.flaws.as_ref().is_some_and(|had| !had.contains(flaw));
+        self.flaws().filter(is_new)
     }
 
     /// For how many seconds a unit has run, if the host can tell.

@@ -1,5 +1,5 @@
 # Prints the state of a host, for the comparison before and after work on it; `library/host` reads the lines. It follows
-# units.sh and programs.sh.
+# units.sh, programs.sh and flaws.sh.
 # A client's socket for UDP looks like a server's, so one counts only if it lasts for the whole reading.
 earlier=''
 if command -v ss >/dev/null; then earlier=$(ss -lntu) || exit 1; fi
@@ -80,6 +80,7 @@ fi
 # them, and still prints the others.
 disks=$(awk '$(NF - 1) ~ /^\/dev\// { print $5 }' /proc/self/mountinfo) || exit 1
 df -Pk / $disks 2>/dev/null | awk 'NR > 1 && $2 > 200000 && $4 < 10000 && $3 > 0 && NF == 6 && !seen[$6]++ { print "full", $6 }' || exit 1
+flaws "$@" || exit 1
 
 if command -v ip >/dev/null; then
     label() {

@@ -320,6 +320,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         run.gate().leave_all_but(context, node, roles, &pools).await?;
         if let Some(comparison) = &comparison {
             comparison.end().await?;
+            comparison.judge_flaws().await?;
         }
         for name in &returns.units {
             let mut unit = RestartedUnit::running(0);

@@ -38,11 +38,11 @@ const LOGS_SHOWN: usize = 3;
 const STILL_CONNECTED: &str = "`shell` uses the connection of this run, which closes when the run ends";
 
 /// Why a host is not back.
-struct Fault {
-    message: String,
+pub(super) struct Fault {
+    pub message: String,
     /// The last lines of the units concerned, each after a line end.
-    log: String,
-    has_lost_login: bool,
+    pub log: String,
+    pub has_lost_login: bool,
 }
 
 pub(in crate::run) struct Comparison<'c, 'w> {
@@ -205,12 +205,15 @@ impl<'c, 'w> Comparison<'c, 'w> {
     pub async fn find_doubt(&self, baseline: &Baseline) -> Option<String> {
         let before = baseline.state.as_deref()?;
         let Ok(now) = self.read_again(self.context, baseline).await else {
-            return Some("its state cannot be read".to_owned());
+            return Some(messages::state_unread().to_owned());
         };
         let excuses = self.excuses(baseline);
         let excuse = |name: &str| excuses.of(name);
         if let Some(first) = excuses.watch(before, &excuse).look(&now).first() {
             return Some(first.to_string());
+        }
+        if let Some(flaws) = self.new_flaws(baseline, &now) {
+            return Some(flaws);
         }
         if baseline.is_unwell {
             return Some("it is not as it was before the work".to_owned());
@@ -248,7 +251,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
     }
 
     /// Checks until the host is well, an override accepts it, or nobody asks for another try.
-    async fn insist(
+    pub(super) async fn insist(
         &self,
         name: &str,
         check: impl AsyncFn(&ExecutionContext) -> Result<Option<Fault>, Interrupt>,
@@ -360,6 +363,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             match found.first() {
                 None => {
                     progress.end(true);
+                    self.note_flaws(baseline, &now);
                     let stopped = watch.left_stopped(&now);
                     if !stopped.is_empty() {
                         self.note(format!("enabled, but left stopped: {}", stopped.join(", ")));
@@ -549,7 +553,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         PATIENCE.max(self.run.options.timeout.unwrap_or_default())
     }
 
-    fn note(&self, text: String) {
+    pub(super) fn note(&self, text: String) {
         let place = self.context.place();
         self.run.record(EventKind::Note { place, text });
     }

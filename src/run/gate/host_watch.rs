@@ -86,6 +86,11 @@ impl HostWatch<'_, '_> {
         Rc::make_mut(&mut self.state().activated).insert(node.clone());
     }
 
+    /// A host that the run continues without must not fail it at the end.
+    pub fn forget_flaws(&self, node: &NodeName) {
+        self.state().flawed.remove(node);
+    }
+
     pub fn any_restarts(&self, commands: &[&CommandCall]) -> bool {
         is_among(&self.state().restarts, commands)
     }
@@ -156,6 +161,15 @@ impl HostWatch<'_, '_> {
             if before.is_none() {
                 self.state().first_host = None;
                 return false;
+            }
+            // An earlier run of this block may have made the flaw, so this host would show nothing new.
+            let installation = &self.0.plan.inventory.installation;
+            if before
+                .iter()
+                .flat_map(HostState::flaws)
+                .any(|it| !installation.ignores(&it.name))
+            {
+                self.state().first_host = None;
             }
         }
         let members = members_up(self.0, &there, on, node).await;
@@ -456,7 +470,16 @@ impl HostWatch<'_, '_> {
 
     /// A run ends only when each host is as it was. A later line at the prompt may still start something.
     pub async fn compare_last(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        self.compare_others(context, |_, _| self.0.is_runbook).await
+        self.compare_others(context, |_, _| self.0.is_runbook).await?;
+        let flawed = Vec::from_iter(self.state().flawed.keys().cloned());
+        for node in flawed {
+            let mut there = context.further(&format!("what was left on {node}"));
+            there.frame.place = ExecutionTarget::Node(node);
+            if let Some(comparison) = Comparison::of(self.0, &there) {
+                comparison.judge_flaws().await?;
+            }
+        }
+        Ok(())
     }
 
     async fn compare_others(

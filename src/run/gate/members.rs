@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use super::Baseline;
 use crate::inventory::NodeName;
-use crate::plan::{OnStep, ServiceTarget, StepKind, steps_within};
+use crate::messages;
+use crate::plan::{OnStep, ServiceTarget};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::progress::Progress;
@@ -14,8 +15,7 @@ use crate::shell::changes_through_client;
 const PATIENCE: Duration = Duration::from_secs(30);
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// The services whose systems show a host as up before its block. A module's own verbs may mean to change that, and a
-/// start has its own wait.
+/// The services whose systems show a host as up before its block.
 pub(super) async fn members_up(
     run: &Executor<'_>,
     there: &ExecutionContext,
@@ -24,16 +24,7 @@ pub(super) async fn members_up(
 ) -> Vec<ServiceTarget> {
     let mut up = Vec::new();
     for role in run.roles_of(node) {
-        let service = &role.service;
-        let has_own_steps = steps_within(&on.body).any(|step| {
-            step.acts() && matches!(&step.kind, StepKind::Verb { verb, .. } if verb.module == service.module)
-        }) || on.ends_with_start_of(run.plan, service);
-        if service.members.is_some()
-            && service.is_observable()
-            && !run.plan.program.watches_hosts_of(service)
-            && !has_own_steps
-            && run.gate().is_member_up(there, &role, node).await
-        {
+        if on.checks_member(run.plan, &role.service) && run.gate().is_member_up(there, &role, node).await {
             up.push(role);
         }
     }
@@ -57,7 +48,7 @@ pub(super) async fn find_lost_member(
         if gate.tokens_of(member).contains(node) || !run.group_of(&member.service).contains(node) {
             continue;
         }
-        let lost = format!("{} no longer counts as up", member.name());
+        let lost = messages::member_lost(&member.name());
         let mut progress = Progress::new(run, there, "the member is up", PATIENCE);
         loop {
             run.state.borrow_mut().epoch += 1;

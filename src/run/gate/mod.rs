@@ -32,6 +32,7 @@
 //! 13. A command that has restarted or ended something on one host counts as a restart on the others: `host_watch`.
 //! 14. While another run's host is out and unhealthy, only that host may go down: `errand/left.rs`.
 //! 15. After any other change, the first host of an `on` is compared, too: `host_watch`.
+//! 16. A run does not succeed if a compared host keeps a fault that would show only later: `flaws`.
 //!
 //! The checker, the expanded script and the judge of a rehearsal keep their own versions: they work without a cluster,
 //! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them, and
@@ -44,6 +45,7 @@ pub(super) mod count;
 pub(super) mod crash_watch;
 mod dependents;
 mod excuses;
+mod flaws;
 pub(super) mod forecast;
 mod host_reading;
 pub(super) mod host_watch;

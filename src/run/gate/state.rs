@@ -48,6 +48,8 @@ pub(super) struct WatchedHosts {
     pub stops: Rc<BTreeSet<String>>,
     /// The hosts that have yet to be compared.
     pub pending: BTreeMap<NodeName, Disturbance>,
+    /// Those that have got a flaw, each as it was before.
+    pub flawed: BTreeMap<NodeName, Baseline>,
     /// Since the outermost `on` began: the hosts that have run a watched command, and those that it has disturbed.
     pub tried: Rc<BTreeSet<NodeName>>,
     pub disturbed: Rc<BTreeSet<NodeName>>,
@@ -82,7 +84,7 @@ impl GateState {
     pub fn uncompared(&self) -> BTreeMap<NodeName, Baseline> {
         let disturbed = self.hosts.pending.iter().filter(|(_, it)| it.command.is_some());
         let disturbed = disturbed.map(|(node, it)| (node, &it.baseline));
-        let all = disturbed.chain(&self.baselines);
+        let all = disturbed.chain(&self.baselines).chain(&self.hosts.flawed);
         all.map(|(node, it)| (node.clone(), it.clone())).collect()
     }
 

@@ -95,6 +95,9 @@ impl Executor<'_> {
             Comparison::of(self, &skipped).filter(|_| outcome.is_ok() && context.node() != Some(&node))
         {
             outcome = Box::pin(comparison.end_block()).await.and(outcome);
+            if outcome.is_ok() && on.is_last_change(self.plan) {
+                outcome = Box::pin(comparison.judge_flaws()).await.and(outcome);
+            }
         }
         if outcome.is_err() {
             Box::pin(self.recovery().count_late_returns(&node)).await;
@@ -109,7 +112,10 @@ impl Executor<'_> {
         match &outcome {
             Ok(_) | Err(Interrupt::Skipped(_)) => self.gate().watch().end_block(&skipped),
             Err(Interrupt::RunFailure(_)) if !is_tolerating => {}
-            Err(_) => self.gate().watch().forget_block(&skipped),
+            Err(_) => {
+                self.gate().watch().forget_block(&skipped);
+                watch.forget_flaws(&node);
+            }
         }
         if is_left_out && outcome.is_err() {
             outcome = Err(Interrupt::GivenUp(LEFT_OUT.to_owned()));

@@ -147,6 +147,13 @@ function put_loss(counted, key, service, budget, number, variable, words, node, 
     put("no\n" @start_missing() "\n" stay)
 }
 
+# Prints whether the cluster itself shows its member on a node as up.
+function put_is_up(counted, node) {
+    if (needs(counted)) exit 10
+    if (failed(counted) || member_blind != "") put("no")
+    put(nodes_intersection(nodes_difference(member_named, member_down), "N" node) == "N" ? "no" : "yes")
+}
+
 # Prints the members that this run took down and that the cluster also reports as gone.
 function put_gone(counted, key,    held, gone) {
     put_error(counted)

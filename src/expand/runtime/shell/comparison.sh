@@ -35,10 +35,11 @@ list_differences() {
     [ ! -e "$work/removed.$node" ] || has_removals=1
     awk -v has_removals="$has_removals" '
         NR == FNR && $1 == "@" { boot = $2; has_manager = $3 != "-"; next }
+        $2 ~ /^(flaw|written)$/ { next }
         NR == FNR { was[$1] = $2; sort[$1] = $3; crashes[$1] = $4; start[$1] = $6; owner[$1] = $7; next }
         $1 == "@" { is_new_boot = $2 != boot; is_booting = $3 ~ /initializing|starting/; next }
         { state[$1] = $2 }
-        $3 == "part" { next }
+        $3 == "part" || $3 == "network" { next }
         {
             is_seen[$1] = 1; ran = was[$1] == "running" && sort[$1] ~ /enabled|plain|demand/
             if ($2 == "failed" && $3 != "passing" && has_manager && was[$1] !~ /failed|looping/) print (is_booting ? "wait" : "fault"), $1, $4, $6, "has failed"
@@ -52,6 +53,7 @@ list_differences() {
             for (unit in was) {
                 if (was[unit] != "running" || unit in is_seen) continue
                 if (sort[unit] ~ /enabled|plain/) print (is_booting ? "wait" : "gone"), unit, 0, 0, "@no_longer_runs()"
+                if (sort[unit] == "network" && state[unit] == "") print "lack", unit, 0, 0, "is gone"
                 # A unit that is down has its own difference.
                 if (sort[unit] != "part" || (sort[owner[unit]] ~ /enabled|plain/ && state[owner[unit]] != "running")) continue
                 if (state[unit] == "") print "lack", unit, 0, 0, "is gone"
@@ -69,34 +71,49 @@ list_differences() {
             esac
             if is_listed_unit "$work/ignored.$node" "$unit_needs" || is_listed_unit "$work/ignored.$node" "parts-of:$unit_needs"; then continue; fi
         fi
+        if [ "$unit_kind" = network ] && may_leave_network "$unit" "$unit_needs"; then continue; fi
         # What the runbook has ended counts again if a boot has started it, and it has failed.
         if is_ended_unit "$unit" && { [ "$verdict" != fault ] || grep -qF "$(sed 's/ [^ ]*$//; q' "$1")" "$work/units_now.$node"; }; then continue; fi
         printf '%s\n' "$verdict $unit $rest"
     done
 }
 
+# Whether this address or route, of this link, may be gone. A shared address may have moved to another host.
+may_leave_network() {
+    if [ -e "$work/rewired.$node" ] || is_listed_unit "$work/ignored.$node" "$2"; then return 0; fi
+    case $1 in route:* | lease:*) is_listed_unit "$work/ignored.$node" "${1#*:}"; return ;; esac
+    (probe_as_login "! command -v ping || ping -c 1 -W 1 $(quote "$1")" && [ "$outcome" = 0 ]) </dev/null >/dev/null
+}
+
+# Reads the current node, with the units and written paths of the reading in this file.
+read_again() {
+    earlier_units=$1
+    set --
+    while read -r unit unit_state unit_kind _; do
+        case $unit_state:$unit_kind in running:part | running:network) ;; running:* | written:*) set -- "$@" "$unit" ;; esac
+    done <"$earlier_units"
+    read_units "$work/units_now.$node" "$(host_program)" "$@"
+}
+
 # Waits up to five minutes until each service that ran runs again with its parts, and no unit has newly failed. What has started
 # meanwhile must stay up for ten seconds, and is watched afterwards.
 compare_units() {
-    set --
-    while read -r unit unit_state unit_kind _; do
-        case $unit_state:$unit_kind in running:enabled | running:plain | running:demand) set -- "$@" "$unit" ;; esac
-    done <"$work/units.$node"
     now
     compared_since=$now steady_since=$now former_differences=''
     while :; do
         differences="gone $node 0 0 cannot be read"
-        if read_units "$work/units_now.$node" "$(host_program)" "$@"; then differences=$(list_differences "$work/units.$node"); fi
+        if read_again "$work/units.$node"; then differences=$(list_differences "$work/units.$node"); fi
         now
         [ "$differences" = "$former_differences" ] || steady_since=$now former_differences=$differences
         case $newline$differences in
-        "$newline") return 0 ;;
+        "$newline") note_flaws; return 0 ;;
         *"${newline}fault "*) break ;;
         *"${newline}gone "*) [ "$((now - steady_since))" -le 10 ] || break ;;
         *"${newline}lack "*) : >"$work/has_slow_parts" ;;
         *"${newline}wait "*) ;;
         *) if [ "$((now - steady_since))" -ge 10 ]; then
             printf '%s\n' "$differences" | while read -r _ unit unit_crashes _; do add_watch "unit.$unit" no "$unit $unit_crashes running -"; done
+            note_flaws
             return 0
         fi ;;
         esac
@@ -108,7 +125,11 @@ compare_units() {
     differences=$(printf '%s\n' "$differences" | awk '
         { verdict = $1; $1 = $3 = $4 = ""; $0 = $0; $1 = $1; if (verdict == "new") young = young "; " $0; else grave = grave "; " $0 }
         END { print substr(grave == "" ? young : grave, 3) }')
-    # Unlike a refusal, this comes after a change.
+    fail_comparison
+}
+
+# Fails the current node for its $differences. Unlike a refusal, this comes after a change.
+fail_comparison() {
     refuse host-differs "@host_differs($node, $differences)" "repair $node before you go on" || kind=failed
     is_well || record_out "$differences" "$lost_units" # with the lock
     is_well
@@ -138,4 +159,30 @@ await_inhibitors() {
         sleep 2
     done
     refuse inhibited "$blocked" "@see_inhibitors($node)"
+}
+
+# Remembers that a member of this service is up on the current node, if that is one of these nodes. $2 is the expression.
+note_member() {
+    rm -f "$work/member.$1@$node"
+    case " $3 " in *" $node "*) ;; *) return 0 ;; esac
+    evaluate "$2" || return 1
+    [ "$value" != yes ] || : >"$work/member.$1@$node"
+}
+
+# Waits up to 30 seconds until it is up again. One that the script has taken down has its own wait.
+compare_member() {
+    if ! is_well || [ ! -e "$work/member.$1@$node" ] || has_token "$1"; then is_well; return; fi
+    now
+    compared_since=$now
+    while evaluate "$2" && [ "$value" != yes ]; do
+        now
+        if [ "$((now - compared_since))" -ge 30 ]; then
+            about_service "$1"
+            differences="@member_lost($name)" lost_units=''
+            fail_comparison
+            break
+        fi
+        sleep 2
+    done
+    is_well
 }

@@ -89,13 +89,8 @@ end_watched() {
 
 # Prints the differences since the reading in this file.
 look_since() {
-    earlier_units=$1
-    set --
-    while read -r unit unit_state unit_kind _; do
-        [ "$unit_state" != running ] || [ "$unit_kind" = part ] || set -- "$@" "$unit"
-    done <"$earlier_units"
-    read_units "$work/units_now.$node" "$(host_program)" "$@" || return 0
-    list_differences "$earlier_units"
+    read_again "$1" || return 0
+    list_differences "$1"
 }
 
 # Ends the block of a node. If the `on` has no other, a later statement may start what has merely ended.
@@ -121,10 +116,13 @@ read_first_host() {
     rm -f "$work/first.$node"
     case " $1 " in *" $node "*) ;; *) return 0 ;; esac
     shift
+    grep -qsxF "$node" "$work/left" || is_none_left || return 1 # with the lock
     [ ! -e "$work/units.$node" ] && [ ! -e "$work/pending.$node" ] || return 0
     mkdir "$on/first_host" 2>/dev/null || [ -e "$on/has_slow_parts" ] || return 0
     printf '%s\n' "$@" >"$work/first_ignored.$node"
     read_units "$work/first.$node" "$(host_program)" || rm -rf "$work/first.$node" "$on/first_host"
+    # An earlier run of this block may have made the flaw, so this node would show nothing new.
+    if grep -qs '^[^ ]* flaw [^-]' "$work/first.$node"; then rm -rf "$on/first_host"; fi
 }
 
 # Compares it afterwards. One that has failed, or was skipped, shows nothing about the block.

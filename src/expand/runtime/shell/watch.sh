@@ -8,7 +8,7 @@ probe_as_login() {
 # Reads units of the current node into a file. Arguments: the file, `these_units` or `host_program`, and units. Returns 2
 # if the node does not answer. The first line has @, the boot id and the state of systemd. Each other has the name, state,
 # kind, crashes, launch and start of a unit, and the units that it needs. Ports, sockets, mounts and background programs
-# have such lines too, of the kind `part`; `library/host` has the rules of a run.
+# have such lines too, of the kind `part`, and addresses and routes of the kind `network`; `library/host` has the rules of a run.
 read_units() {
     (
         units_file=$1 units_command=$(units_program)$newline$2 limit='' for_service=''
@@ -40,6 +40,13 @@ read_units() {
                 name = unversioned(word[last]); if (copies[name]++) name = name "#" copies[name]
                 add_part(name, word[3] == "old" ? "running" : "starting", owner)
             }
+            /^address / { link_of[word[2]] = word[3] }
+            /^(address|lease) / { link_of["lease:" word[3]] = word[3] }
+            /^route / { link_of["route:" word[3]] = word[2] }
+            /^container-bridge / { is_for_containers[word[2]] = 1 }
+            /^flaws$/ { rows = rows "\nflaws flaw -" }
+            /^flaw / { rows = rows "\n" word[2] " flaw" substr($0, 5) }
+            /^written / { rows = rows "\n" word[2] " written path" }
             /^boot / { split($0, field, " "); boot = field[2] }
             /^systemd/ { manager = $0; gsub(/ /, ":", manager) }
             /^unit / {
@@ -64,14 +71,17 @@ read_units() {
                 rows = rows "\n" unit " " state " " sort " " or_dash(has["NRestarts"]) " " or_dash(has["InactiveExitTimestampMonotonic"])
                 rows = rows " " or_dash(has["ActiveEnterTimestampMonotonic"]) " " has["PartOf"] " " has["Requires"] " " has["BindsTo"]
             }
-            END { print "@", boot, or_dash(manager) rows }' "$answer.out" >"$units_file"
+            END {
+                for (part in link_of) if (!(link_of[part] in is_for_containers)) rows = rows "\n" part " running network - - - " link_of[part]
+                print "@", boot, or_dash(manager) rows
+            }' "$answer.out" >"$units_file"
     )
 }
 
 # Sets the fields of one unit from such a file. Fails if it is not there.
 find_unit() {
     while read -r unit_name unit_state unit_kind unit_crashes unit_launch unit_start unit_needs; do
-        [ "$unit_name" != "$2" ] || return 0
+        [ "$unit_name" != "$2" ] || [ "$unit_state" = flaw ] || return 0
     done <"$1"
     return 1
 }
@@ -180,6 +190,11 @@ note_removal() {
     : >"$work/removed.$node"
 }
 
+# Remembers that the runbook has removed a link, an address or a route.
+note_rewiring() {
+    : >"$work/rewired.$node"
+}
+
 # Remembers the mounts, processes and containers that the runbook has ended.
 note_parts_ended() {
     printf '%s\n' "$@" >>"$work/ended_parts.$node"
@@ -246,6 +261,7 @@ note_boot() {
 
 # The block of a node has ended, so other nodes may judge what it has left. `tolerating` accepts one that has failed.
 end_watches() {
+    [ "${kind:-skipped}" = skipped ] || [ "$tolerated" = 0 ] || rm -f "$work/flawed.$node"
     for watched in "$work/watched/$node"/*; do
         { read -r watch_since watch_body watch_pause <"$watched"; } 2>/dev/null || continue
         case $watch_body, in "$body",*) ;; *) continue ;; esac

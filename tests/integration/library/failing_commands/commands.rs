@@ -69,7 +69,7 @@ pub fn of_library() -> Vec<ShellCommand> {
     let background = programs.remove("programs").expect("it is in the repository");
     programs.insert(
         "host".to_owned(),
-        programs["units"].clone() + &background + &programs["host"],
+        programs["units"].clone() + &background + &programs["flaws"] + &programs["host"],
     );
     programs.insert("observe_host".to_owned(), background + &programs["observe_host"]);
     let programs = programs.into_iter().map(|(name, text)| ShellCommand {
