@@ -115,11 +115,20 @@ impl Executor<'_> {
             if let Some(node) = context.node() {
                 watch.note_passed(context, verb, node);
             }
-            if let Some(node) = context.node().filter(|_| verb.name == ON_LEAVE_ALERTS) {
+            if let Some(node) = context.node()
+                && verb.name == ON_LEAVE_ALERTS
+                && !self.has_cleaned_up(context)
+            {
                 self.silenced_hosts().await.insert(node.clone());
             }
         }
         outcome
+    }
+
+    /// Whether the journal has a cleanup of this verb. A replay does not send that again, so it must not renew a silence.
+    fn has_cleaned_up(&self, context: &ExecutionContext) -> bool {
+        let mut changes = self.resume.past().into_iter().flat_map(|it| it.changes());
+        changes.any(|(path, _)| path.is_in(&context.path) && path.is_cleanup())
     }
 
     /// The hosts whose silences are renewed. Waits for a renewal that is under way.
