@@ -104,9 +104,10 @@ fn flat(text: &str) -> String {
     without_measured_time(&text.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
-/// What `note` and `show` say must be in the script's output.
+/// What `note` and `show` say must be in the script's output. Its notes on a probe go to standard error.
 fn compare_said(expected: &InterpreterRun, actual: &ScriptRun, found: &mut Vec<String>) {
-    let output = flat(&actual.output);
+    let notes = actual.errors.lines().filter(|it| it.starts_with("  note: "));
+    let output = flat(&(actual.output.clone() + &String::from_iter(notes)));
     let said = expected.events.iter().filter_map(|event| match &event.what {
         EventKind::Note { text, .. } => Some(text),
         EventKind::Shown { value, .. } => Some(value),

@@ -73,11 +73,15 @@ impl Expander<'_> {
             }
             None => None,
         };
+        let keep_output = match self.plan.program.is_users_text(step.span) {
+            true => "note_unread && keep_output",
+            false => "keep_output",
+        };
         let run = match (settled, gives) {
             (None, false) => vec![line],
-            (None, true) => all_of(vec![vec![line], vec!["keep_output".to_owned()]]),
+            (None, true) => all_of(vec![vec![line], vec![keep_output.to_owned()]]),
             (Some((question, words)), gives) => {
-                let kept = if gives { "keep_output" } else { ":" };
+                let kept = if gives { keep_output } else { ":" };
                 vec![
                     format!("if {line}; then"),
                     format!("    {kept}"),

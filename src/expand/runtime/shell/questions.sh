@@ -176,6 +176,13 @@ words() {
     eval "$1=\$value"
 }
 
+# Says so if the last command has answered only on standard error.
+note_unread() {
+    [ ! -s "$answer.out" ] && grep -qs '[^[:space:]]' "$answer.err" || return 0
+    last_words
+    say "  note: @only_standard_error($said)" >&2
+}
+
 # Sets $last to the output of the last command, as a runbook value.
 keep_output() {
     if [ -n "${left_daemon-}" ]; then say "warning: @output_left_open()" >&2 && : >"$answer.out.open"; fi
