@@ -316,7 +316,9 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
     earlier = " ".join(command.words) if "resume" in words and "resume" in command.words else ""
     for flag in dict.fromkeys(re.findall(r"--accept-changes|--take-over|--answer [\w-]+=yes", f"{earlier} {summary}")):
         if flag not in " ".join(words) and ("resume" in words or flag == "--take-over"):
-            words = words + flag.split() + ["it was killed"] * (flag == "--take-over")
+            # After the command of `on`, a flag would be part of it.
+            at = 2 if words[:2] == ["quorate", "on"] else len(words)
+            words = words[:at] + flag.split() + ["it was killed"] * (flag == "--take-over") + words[at:]
     if "QUORATE_TAKE_OVER" in summary:
         words = ["env", "QUORATE_TAKE_OVER=it was killed", *words]
     return words
