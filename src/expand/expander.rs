@@ -61,7 +61,7 @@ pub(crate) struct Expander<'a> {
     pub command_facts: Vec<String>,
     /// Whether the statement at hand names instances of a service.
     pub names_instances: bool,
-    /// Whether a plain command stops or restarts a service.
+    /// Whether a plain command may stop or restart a service.
     pub has_plain_stops: bool,
     /// Whether the script watches units that are no services.
     pub watches_units: bool,

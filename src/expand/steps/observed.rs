@@ -33,6 +33,7 @@ impl Expander<'_> {
             lines.push(send);
             return Ok(all_of(lines));
         }
+        self.has_plain_stops = true;
         let is_concurrent = self.is_inside(
             step,
             |outer| matches!(outer, StepKind::On(on) if on.mode != Mode::Serially && !on.mode.follows_budgets()),

@@ -63,6 +63,7 @@ begin_watched() {
     watched_command=$1 is_watching=''
     case " $2 " in *" $node "*) ;; *) : >"$work/tried.$node" && return 0 ;; esac
     shift 2
+    rm -f "$work/lost_member.$node"
     grep -qsxF "$node" "$work/left" || is_none_left || return 1 # with the lock
     printf '%s\n' "$@" >"$work/ignored.$node"
     compare_left "$watched_command" || return 1
@@ -78,7 +79,10 @@ end_watched() {
         : >"$work/disturbed.$node"
         : >"$work/restarts.$watched_command"
         : >"$on/restarts"
-        if [ ! -e "$work/units.$node" ] && [ ! -e "$work/pending.$node" ]; then
+        # A member of a module's system may stay stopped. It counts against its budget until a later step starts it.
+        if [ -e "$work/lost_member.$node" ]; then
+            rm -f "$work/first.$node"
+        elif [ ! -e "$work/units.$node" ] && [ ! -e "$work/pending.$node" ]; then
             mv "$work/watched_units.$node" "$work/pending.$node"
             [ ! -e "$work/first.$node" ] || mv "$work/first.$node" "$work/pending.$node"
             echo "$watched_command" >"$work/cause.$node"

@@ -110,7 +110,10 @@ note_effect() {
         surprises="$surprises$1 "
     fi
     if [ -n "$is_launched" ] && [ -n "$is_starting" ]; then take_token "$1"; fi
-    if [ -n "$has_ended" ] && [ -z "$is_launched" ]; then list_stopped "$work/stopped" "$@"; fi
+    if [ -n "$has_ended" ] && [ -z "$is_launched" ]; then
+        list_stopped "$work/stopped" "$@"
+        : >"$work/lost_member.$node"
+    fi
     case $has_ended$is_launched$guarded_now in
     yes* | *" $1 "*) if has_token "$1"; then changed="$changed$1 "; fi ;;
     esac
