@@ -17,6 +17,7 @@ use tempfile::TempDir;
 /// The archive of a folder, or of some of its entries, to be read like a file.
 pub(super) fn pack(folder: &Path, only: Option<&[Vec<u8>]>) -> io::Result<File> {
     let mut command = Command::new("tar");
+    command.env_remove("TAR_OPTIONS");
     command.args(["-cf", "-", "-C"]).arg(folder);
     let mut names = Vec::new();
     match only {
