@@ -29,7 +29,7 @@ missing_disks() {
         *\\*) ;;
         UUID=* | LABEL=* | PARTUUID=* | PARTLABEL=*) ! command -v findfs >/dev/null || timeout 10 findfs "$source" </dev/null >/dev/null 2>&1 ;;
         /dev/*) [ -e "$source" ] ;;
-        esac || printf '%s\n' "flaw $target the next boot needs $source for $target, which does not exist"
+        esac || printf '%s\n' "flaw $target the next boot needs the missing disk $source for $target"
     done
 }
 
