@@ -10,7 +10,9 @@ use super::summary::kind_word;
 use super::wording::{describe_event, is_decision};
 use super::{Detail, LiveView, ReportStyle};
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
-use crate::journal::{Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace, StepResult};
+use crate::journal::{
+    CaughtBy, Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace, StepResult,
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Direction {
@@ -252,6 +254,11 @@ impl<W: Write> Recorder for TransferReport<W> {
                 if let Some(host) = self.host(place) {
                     host.lines.append(&mut host.pending);
                     host.pending = text.lines().map(str::to_owned).collect();
+                }
+            }
+            EventKind::Caught { place, by, failure } if *by == CaughtBy::shell() => {
+                if let Some(host) = self.host(place) {
+                    host.lines.push(format!("warning: {}", failure.message));
                 }
             }
             EventKind::HeldBack { place, .. } => {
