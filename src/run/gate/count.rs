@@ -186,7 +186,11 @@ impl Gate<'_, '_> {
         if !inner.replies.is_some_and(|it| it.has_assumed.get()) {
             return counted;
         }
-        let down = self.run.assume_members(&target.service.name, &members.rows);
+        let mut down = self.run.assume_members(&target.service.name, &members.rows);
+        // The simulation only knows who is down now, and that may have happened after this step.
+        if self.run.is_history(context) {
+            down = self.tokens_of(target);
+        }
         Ok(Counted {
             named: group.clone(),
             rows: (group.len(), group.difference(&down).len()),
