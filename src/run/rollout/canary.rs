@@ -2,8 +2,13 @@
 //!
 //! One host of each group goes before the others of that group. If the block restarts something, at most half of each
 //! group works at once, and one host of each pool.
+//!
+//! Hosts whose members are stopped go before all others. The command may start them, and a canary beside them could cost
+//! the quorum.
 
-use crate::inventory::{NodeName, NodeSet};
+use futures_util::stream::{self, StreamExt};
+
+use crate::inventory::{NodeName, NodeSet, Revision};
 use crate::journal::EventKind;
 use crate::messages;
 use crate::plan::OnStep;
@@ -26,6 +31,7 @@ pub(super) struct Canaries<'a, 'w> {
     watch: HostWatch<'a, 'w>,
     commands: Vec<&'a CommandCall>,
     groups: Vec<Group>,
+    cold: NodeSet,
 }
 
 impl<'a, 'w> Canaries<'a, 'w> {
@@ -43,6 +49,7 @@ impl<'a, 'w> Canaries<'a, 'w> {
             watch: run.gate().host_watch(),
             commands: Vec::new(),
             groups: Vec::new(),
+            cold: NodeSet::default(),
         };
         canaries.add_watched_groups(run, context, on, (all, batch)).await;
         let paced = on.paced_hosts(run.plan, context.span).intersection(batch);
@@ -66,7 +73,7 @@ impl<'a, 'w> Canaries<'a, 'w> {
             });
         }
         canaries.groups.retain(|it| it.hosts.len() > 1);
-        if canaries.groups.is_empty() {
+        if canaries.groups.is_empty() && canaries.cold.is_empty() {
             return None;
         }
         done.iter().for_each(|it| canaries.note_done(it));
@@ -93,12 +100,12 @@ impl<'a, 'w> Canaries<'a, 'w> {
         if self.commands.is_empty() {
             watched = among(on.checked_groups(run.plan));
         }
-        let Some(first) = batch.iter().find(|it| watched.contains(it)) else {
-            return;
-        };
-        if run.is_dry_run() || is_cold(run, context, first).await {
+        let due = batch.intersection(&watched);
+        if run.is_dry_run() || due.is_empty() {
             return;
         }
+        self.cold = find_cold(run, context, &due).await;
+        watched = watched.difference(&self.cold);
         let mut add = |hosts: &NodeSet, room: usize| {
             self.groups.push(Group {
                 hosts: hosts.intersection(&watched),
@@ -118,7 +125,14 @@ impl<'a, 'w> Canaries<'a, 'w> {
         }
     }
 
+    pub fn goes_first(&self, node: &NodeName) -> bool {
+        self.cold.contains(node)
+    }
+
     pub fn admits(&self, node: &NodeName, busy: &NodeSet) -> bool {
+        if !self.cold.contains(node) && busy.iter().any(|it| self.cold.contains(it)) {
+            return false;
+        }
         let restarts = self.watch.any_restarts(&self.commands);
         self.groups
             .iter()
@@ -138,6 +152,16 @@ impl<'a, 'w> Canaries<'a, 'w> {
             group.is_proven |= (is_proof || group.is_paced) && group.hosts.contains(node);
         }
     }
+}
+
+async fn find_cold(run: &Executor<'_>, context: &ExecutionContext, hosts: &NodeSet) -> NodeSet {
+    // The journal of an earlier release has none of these probes.
+    if run.plan.inventory.installation.predates(Revision::WatchedHosts) && run.is_history(context) {
+        return NodeSet::default();
+    }
+    let answers = stream::iter(hosts).map(async |it| is_cold(run, context, it).await.then(|| it.clone()));
+    let cold: Vec<_> = answers.buffered(run.fan_out()).collect().await;
+    cold.into_iter().flatten().collect()
 }
 
 /// Whether the services that modules know on this host are all stopped. They may only be able to start together.

@@ -403,7 +403,6 @@ impl Executor<'_> {
             let (result, outcome) = self.on_node(&context, on, node.clone()).await;
             (node, result, outcome)
         };
-        let mut waiting = nodes.iter().cloned().peekable();
         let (mut in_hand, mut busy, mut canaries) = (FuturesUnordered::new(), NodeSet::default(), None);
         if nodes.len() > 1 && width > 1 && on.body.iter().any(Step::acts) {
             canaries = Box::pin(Canaries::of(
@@ -414,6 +413,11 @@ impl Executor<'_> {
             ))
             .await;
         }
+        let mut waiting = Vec::from_iter(nodes.iter().cloned());
+        if let Some(canaries) = &canaries {
+            waiting.sort_by_key(|it| !canaries.goes_first(it));
+        }
+        let mut waiting = waiting.into_iter().peekable();
         loop {
             while in_hand.len() < width && !tally.is_closed(options) {
                 let Some(node) = waiting.peek().cloned() else {
