@@ -145,7 +145,7 @@ impl OnStep {
 
     /// Whether the user's own steps change a host, and nothing says that it may differ afterwards. A reboot and
     /// `losing $node` compare every host themselves.
-    pub(crate) fn compares_first_host(&self, plan: &Plan) -> bool {
+    pub(crate) fn compares_each_host(&self, plan: &Plan) -> bool {
         let program = &plan.program;
         let is_exempt = |step: &Step| match &step.kind {
             StepKind::Command(call) => {

@@ -146,7 +146,7 @@ impl Expander<'_> {
         if on.may_activate(plan) {
             lines.insert(0, "note_activation".to_owned());
         }
-        lines = self.comparing_first_host(context, on, lines)?;
+        lines = self.comparing_each_host(context, on, lines)?;
         if !self.watches_hosts(on) {
             if !on.checked_groups(plan).is_empty() {
                 lines.insert(0, "note_tried".to_owned());
@@ -231,8 +231,8 @@ impl Expander<'_> {
         patterns.map(|it| format!(" {}", single(it))).collect()
     }
 
-    /// Compares the first host of an `on` after its `lines`, and each host's members; see `run/gate/host_watch.rs`.
-    fn comparing_first_host(
+    /// Compares each host of an `on` and its members after the `lines`; see `run/gate/host_watch.rs`.
+    fn comparing_each_host(
         &mut self,
         context: &CodegenContext,
         on: &OnStep,
@@ -246,7 +246,7 @@ impl Expander<'_> {
         let is_own_step = |it: &Step| it.id.0 < plan.step_count && !self.is_inside(it, is_outer);
         if plan.inventory.is_simulated
             || plan.watched_groups().is_empty()
-            || !on.compares_first_host(plan)
+            || !on.compares_each_host(plan)
             || !on.body.last().is_some_and(is_own_step)
         {
             return Ok(lines);
@@ -255,12 +255,12 @@ impl Expander<'_> {
         lines.insert(
             0,
             format!(
-                "read_first_host {}{}",
+                "read_before_block {}{}",
                 self.watched_nodes(),
                 self.ignored_patterns("")
             ),
         );
-        lines.push("compare_first_host".to_owned());
+        lines.push("compare_after_block".to_owned());
         let commands = steps_within(&on.body).filter_map(|step| match &step.kind {
             StepKind::Command(call) => {
                 let known = self.known_text(context, &call.command);

@@ -334,8 +334,9 @@ impl<'c, 'w> Comparison<'c, 'w> {
             if !progress.is_over() && self.was_accepted(there, &found) {
                 found.clear();
             }
-            if baseline.spares_modules && found.iter().any(|it| matches!(it, Difference::Port(_))) {
-                self.run.state.borrow_mut().gate.hosts.has_slow_ports = true;
+            if baseline.is_follower {
+                let is_watched = |name: &str| now.restarted_since(before).any(|(unit, _)| unit == name);
+                found.retain(|it| !matches!(it, Difference::Unsteady(name) if is_watched(name)));
             }
             for difference in &found {
                 if let Difference::Address(address) = difference

@@ -4,8 +4,8 @@
 //! what this one has stopped. From then on the command counts as a restart: each further host leaves its pools for its block.
 //! `rollout/canary.rs` sets the pace.
 //!
-//! The first host of an `on` is compared after any change. That finds what no watch shows: a port that a `restart` has not
-//! brought back, or a setting that refuses new logins while the run's own connection stays open. Every host must
+//! Each host of an `on` is also compared after any other change. That finds what no watch shows: a port that a `restart` has
+//! not brought back, or a setting that refuses new logins while the run's own connection stays open. The host must
 //! still count as up in its systems; see `members.rs`.
 
 use std::cell::RefMut;
@@ -52,7 +52,6 @@ impl HostWatch<'_, '_> {
         let mut state = self.state();
         (state.tried, state.disturbed, state.activated) = Default::default();
         (state.failing, state.first_returns, state.first_host) = Default::default();
-        state.has_slow_ports = false;
     }
 
     /// The commands of an `on` that are watched on this host.
@@ -142,36 +141,25 @@ impl HostWatch<'_, '_> {
         !is_compared
             && !run.is_dry_run()
             && groups.iter().any(|it| it.contains(comparison.node))
-            && on.compares_first_host(run.plan)
+            && on.compares_each_host(run.plan)
     }
 
-    /// Reads the first host, and asks on every host which members are up. Returns whether there is anything to compare.
+    /// Reads the host, and asks which of its members are up. Returns whether there is anything to compare.
     pub async fn read_before_block(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) -> bool {
         let (there, mut command) = (context.further("before its block"), HostState::command(None));
         command.kind = CommandKind::BeforeNewLogin;
-        let has_slow_ports = self.state().has_slow_ports;
-        let is_first = self.state().first_host.is_none() || has_slow_ports;
         let (mut before, mut as_root) = (None, false);
-        if is_first && self.0.may_probe(&there, node, &command) {
-            self.state().first_host = Some(node.clone());
+        if self.0.may_probe(&there, node, &command) {
             let reply;
             (reply, as_root) = read_host(self.0, &there, command).await;
             before = read(&reply).ok();
             // The work may be the repair of a dead host.
             if before.is_none() {
-                self.state().first_host = None;
                 return false;
             }
-            // An earlier run of this block may have made the flaw, so this host would show nothing new.
-            let installation = &self.0.plan.inventory.installation;
-            if before
-                .iter()
-                .flat_map(HostState::flaws)
-                .any(|it| !installation.ignores(&it.name))
-            {
-                self.state().first_host = None;
-            }
+            self.state().first_host.get_or_insert(node.clone());
         }
+        let is_follower = self.state().first_host.as_ref() != Some(node);
         let members = members_up(self.0, &there, on, node).await;
         if before.is_none() && members.is_empty() {
             return false;
@@ -182,6 +170,7 @@ impl HostWatch<'_, '_> {
                 state: before.map(Rc::new),
                 as_root,
                 spares_modules: true,
+                is_follower,
                 ..Baseline::default()
             },
             command: None,
@@ -192,7 +181,7 @@ impl HostWatch<'_, '_> {
         true
     }
 
-    fn take_first_reading(&self, node: &NodeName) -> Option<Baseline> {
+    fn take_reading_before_block(&self, node: &NodeName) -> Option<Baseline> {
         let mut state = self.state();
         state.pending.get(node).filter(|it| it.command.is_none())?;
         Some(state.pending.remove(node)?.baseline)
@@ -240,7 +229,7 @@ impl HostWatch<'_, '_> {
         if outcome.is_err() {
             // A host that was skipped, or has failed, shows nothing about the block.
             self.state().first_host.take_if(|it| it == node);
-            self.take_first_reading(node);
+            self.take_reading_before_block(node);
         }
         if matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
             let is_accepted = on
@@ -420,8 +409,8 @@ impl HostWatch<'_, '_> {
             commands: vec![act.command.clone()],
             ..it
         });
-        // The first host has a whole reading, from before its block.
-        let baseline = match (self.take_first_reading(node), before) {
+        // A whole reading from before the block shows more than the watch.
+        let baseline = match (self.take_reading_before_block(node), before) {
             (Some(first), Some(before)) if first.state.is_none() => Some(Baseline {
                 members: first.members,
                 commands: first.commands,
@@ -429,6 +418,7 @@ impl HostWatch<'_, '_> {
             }),
             (Some(first), _) => Some(Baseline {
                 spares_modules: false,
+                is_follower: false,
                 ..first
             }),
             (None, before) => before,

@@ -35,6 +35,8 @@ pub(in crate::run) struct Baseline {
     pub is_unwell: bool,
     /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
     pub spares_modules: bool,
+    /// Whether another host has had the block first. Then the watch for crashes follows a new unit, and nothing waits for it.
+    pub is_follower: bool,
     /// The services of modules in which the host was up before its block.
     pub members: Vec<ServiceTarget>,
 }
@@ -59,10 +61,8 @@ pub(super) struct WatchedHosts {
     pub activated: Rc<BTreeSet<NodeName>>,
     /// And the host that has passed the `watch` of each declared service.
     pub first_returns: BTreeMap<String, NodeName>,
-    /// The host that is compared in full, whatever its block is seen to do.
+    /// The host on which a restarted unit must stay up before the block counts as done.
     pub first_host: Option<NodeName>,
-    /// Whether it was without a port for a while. Then each further host must have its ports back before the next one goes.
-    pub has_slow_ports: bool,
 }
 
 #[derive(Debug, Clone)]

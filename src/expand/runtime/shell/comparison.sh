@@ -109,9 +109,8 @@ compare_units() {
         "$newline") note_flaws; return 0 ;;
         *"${newline}fault "*) break ;;
         *"${newline}gone "*) [ "$((now - steady_since))" -le 10 ] || break ;;
-        *"${newline}lack "*) : >"$work/has_slow_parts" ;;
-        *"${newline}wait "*) ;;
-        *) if [ "$((now - steady_since))" -ge 10 ]; then
+        *"${newline}lack "* | *"${newline}wait "*) ;;
+        *) if [ "$((now - steady_since))" -ge 10 ] || [ -e "$work/follows.$node" ]; then
             printf '%s\n' "$differences" | while read -r _ unit unit_crashes _; do add_watch "unit.$unit" no "$unit $unit_crashes running -"; done
             note_flaws
             return 0

@@ -114,30 +114,27 @@ end_watched_block() {
     go_on_skipping
 }
 
-# Reads the first of these nodes before its block, and every further one if a part was slow to return. The other
-# arguments are patterns of units to ignore.
-read_first_host() {
+# Reads the current node before its block, if it is one of these. The other arguments are patterns of units to ignore.
+read_before_block() {
     rm -f "$work/first.$node"
     case " $1 " in *" $node "*) ;; *) return 0 ;; esac
     shift
     grep -qsxF "$node" "$work/left" || is_none_left || return 1 # with the lock
     [ ! -e "$work/units.$node" ] && [ ! -e "$work/pending.$node" ] || return 0
-    mkdir "$on/first_host" 2>/dev/null || [ -e "$on/has_slow_parts" ] || return 0
     printf '%s\n' "$@" >"$work/first_ignored.$node"
-    read_units "$work/first.$node" "$(host_program)" || rm -rf "$work/first.$node" "$on/first_host"
-    # An earlier run of this block may have made the flaw, so this node would show nothing new.
-    if grep -qs '^[^ ]* flaw [^-]' "$work/first.$node"; then rm -rf "$on/first_host"; fi
+    read_units "$work/first.$node" "$(host_program)" || rm -f "$work/first.$node"
 }
 
-# Compares it afterwards. One that has failed, or was skipped, shows nothing about the block.
-compare_first_host() {
+# Compares it afterwards. Only on the first node does it wait for a new unit; the watch for crashes follows the others.
+compare_after_block() {
     [ -e "$work/first.$node" ] || { is_well; return; }
-    is_well || { rm -rf "$work/first.$node" "$on/first_host"; return 1; }
+    is_well || { rm -f "$work/first.$node"; return 1; }
     mv "$work/first_ignored.$node" "$work/ignored.$node"
     mv "$work/first.$node" "$work/pending.$node"
-    rm -f "$work/has_slow_parts"
-    compare_pending || return 1
-    [ ! -e "$work/has_slow_parts" ] || : >"$on/has_slow_parts"
+    [ ! -e "$on/has_passed" ] || : >"$work/follows.$node"
+    compare_pending && : >"$on/has_passed"
+    rm -f "$work/follows.$node"
+    is_well
 }
 
 compare_pending() {
