@@ -13,11 +13,12 @@ pub fn stdlib(name: &str) -> Option<&'static str> {
 const RELEASED: &str = include_str!("../../stdlib/released-names.txt");
 
 /// The names that each release added, in the same form.
-pub(crate) const RELEASES: [&str; 4] = [
+pub(crate) const RELEASES: [&str; 5] = [
     RELEASED,
     include_str!("../../stdlib/released-names-2.txt"),
     include_str!("../../stdlib/released-names-3.txt"),
     include_str!("../../stdlib/released-names-4.txt"),
+    include_str!("../../stdlib/released-names-5.txt"),
 ];
 
 /// The number of the release in which a standard module got a name, from 0; `None` if it is not released yet.

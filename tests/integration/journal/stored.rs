@@ -51,16 +51,17 @@ fn resume_follows_an_edit_that_the_second_release_accepted() {
 
 #[test]
 fn resume_finishes_killed_and_parked_runs_since_the_third_release() {
-    let (third, fourth, both) = (&["third"][..], &["fourth"][..], &["third", "fourth"][..]);
+    let all = &["third", "fourth", "fifth"][..];
+    let (third, later) = all.split_at(1);
     for (releases, case, flags, exit_code, added) in [
-        (both, "copy", &[][..], 1, ""),
-        (both, "shipped", &[], 0, "restart nginx\n"),
-        (both, "every_step", &[], 0, "start web\nno-undo\nfinally\nend\n"),
-        (both, "parked", &[], 0, "restart web\ndone-b\n"),
-        (both, "unanswered", &["--answer", "disk=yes"], 0, "start web\n"),
+        (&all[..2], "copy", &[][..], 1, ""),
+        (all, "shipped", &[], 0, "restart nginx\n"),
+        (all, "every_step", &[], 0, "start web\nno-undo\nfinally\nend\n"),
+        (all, "parked", &[], 0, "restart web\ndone-b\n"),
+        (all, "unanswered", &["--answer", "disk=yes"], 0, "start web\n"),
         (third, "undrained_pool", &[], 0, "restart app\n"),
         (third, "overridden_restart", &[], 0, "restart web\n"),
-        (fourth, "overridden_restart", &[], 0, "leave-b\nrestart web\n"),
+        (later, "overridden_restart", &[], 0, "leave-b\nrestart web\n"),
         // The guard that the reboot of the first host skipped applies to the second.
         (third, "unguarded_reboot", &[], 4, ""),
     ] {
