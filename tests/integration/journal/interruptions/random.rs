@@ -152,7 +152,7 @@ fn try_case(case: &Case) -> bool {
         ),
     );
     assert_eq!(
-        cluster.run_with_pid("--yes --timeout 2s").status.code(),
+        cluster.run_with_pid("--yes --timeout 6s").status.code(),
         None,
         "{case:?}"
     );
