@@ -117,6 +117,7 @@ compare_units() {
         fi ;;
         esac
         [ "$((now - compared_since))" -lt 300 ] || break
+        still_waiting "$compared_since" "$(printf '%s\n' "$differences" | awk 'NR == 1 { print $2 }')"
         sleep 2
         unless_broken_off
     done
@@ -154,6 +155,7 @@ await_inhibitors() {
         if [ "$((now - blocked_since))" -ge "$1" ] || override_of inhibited; then break; fi
         [ -n "$has_told" ] || say "  waiting: $blocked"
         has_told=yes
+        still_waiting "$blocked_since" "the programs that block a reboot"
         goes_on && time_is_left || return 1
         sleep 2
     done

@@ -55,6 +55,14 @@ now() {
     now=$(date +%s)
 }
 
+# Says once a minute what a wait is for, so that it does not look like a hang. $1 is the time at which it began.
+still_waiting() {
+    now
+    [ "$((now - $1))" -ge 60 ] && [ "$((now - ${waiting_told:-0}))" -ge 60 ] || return 0
+    waiting_told=$now
+    say "  ${node:+$node: }waiting for $2"
+}
+
 begin_within() {
     deadlines="$deadline;$deadlines"
     now

@@ -100,6 +100,7 @@ settled_state_of() {
         esac
         now
         [ "$((now - starting_since))" -lt "$start_patience" ] || return 0
+        still_waiting "$starting_since" "a service to start"
         goes_on || return 1
         sleep 1
     done
@@ -179,6 +180,7 @@ confirm_start() {
             may_be_down "$@"
             break
         fi
+        still_waiting "$confirming_since" "a service to start"
         sleep 1
         time_is_left || return 1
     done
@@ -198,6 +200,7 @@ confirm_stop() {
         [ "$state" = running ] || return 0
         now
         [ "$((now - confirming_since))" -lt 120 ] || break
+        still_waiting "$confirming_since" "a service to stop"
         sleep 1
         time_is_left || return 1
     done
@@ -1008,6 +1011,7 @@ wait_for_boot() {
     now
     boot_end=$((now + $1))
     while :; do
+        still_waiting "$((boot_end - $1))" "its reboot"
         sleep 5
         if boot_id; then
             if [ "$boot_id" != "$boot_before" ]; then break; fi

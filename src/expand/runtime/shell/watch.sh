@@ -437,10 +437,12 @@ judge_sighting() {
 # The look at the end of the script. It waits until each restarted unit has run for 25 seconds.
 look_last() {
     close_block || return 1
-    has_told=''
+    now
+    has_told='' looking_since=$now
     while check_for_crashes last && [ "$watch_left" -gt 0 ]; do
         [ -n "$has_told" ] || say "  @still_watching($youngest, $youngest_node, ${watch_left}s)"
         has_told=yes
+        still_waiting "$looking_since" "$youngest on $youngest_node"
         [ "$watch_left" -le 3 ] || watch_left=3
         sleep "$watch_left"
         unless_broken_off
