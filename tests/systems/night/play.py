@@ -319,6 +319,10 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
             # After the command of `on`, a flag would be part of it.
             at = 2 if words[:2] == ["quorate", "on"] else len(words)
             words = words[:at] + flag.split() + ["it was killed"] * (flag == "--take-over") + words[at:]
+    # Unlike a run, a script does not return a repaired host by itself.
+    left = re.search(r"and run `(quorate put-back [\w-]+)`", summary)
+    if left and words[-2] == "-c":
+        words = [*words[:-1], f"{left[1]} --yes && {words[-1]}"]
     if "QUORATE_TAKE_OVER" in summary:
         words = ["env", "QUORATE_TAKE_OVER=it was killed", *words]
     return words
