@@ -11,7 +11,7 @@ use futures_util::stream::{self, StreamExt};
 use super::Baseline;
 use super::crash_watch::CrashWatch;
 use super::excuses::Excuses;
-use super::host_reading::{probe, read, read_host};
+use super::host_reading::{probe, read, read_host, read_logs};
 use super::members::find_lost_member;
 use crate::evaluate::{Reply, error_summary};
 use crate::inventory::NodeName;
@@ -32,8 +32,6 @@ pub(super) const LOOK_EVERY: Duration = Duration::from_secs(2);
 const PATIENCE: Duration = Duration::from_secs(5 * 60);
 /// How long a service may be down, or sshd refuse logins, between the stop and the start of a restart.
 const SHORT_PATIENCE: Duration = Duration::from_secs(10);
-/// Of so many units, a failure shows the log.
-const LOGS_SHOWN: usize = 3;
 
 const STILL_CONNECTED: &str = "`shell` uses the connection of this run, which closes when the run ends";
 
@@ -405,29 +403,8 @@ impl<'c, 'w> Comparison<'c, 'w> {
         if !found.iter().all(is_young) {
             found.retain(|it| !is_young(it));
         }
-        let mut log = String::new();
-        for unit in found.iter().filter_map(Difference::unit).take(LOGS_SHOWN) {
-            let (field, name) = unit
-                .split_once('/')
-                .map_or(("UNIT", unit), |(_, name)| ("USER_UNIT", name));
-            // The lines of systemd would crowd out those of the unit itself.
-            let command = format!(
-                "{{ journalctl -q -b -o cat -n 5 _SYSTEMD_{field}={0}; journalctl -q -b -o cat -n 2 {field}={0}; }} | uniq | cut -c 1-300",
-                quote(name)
-            );
-            if let Reply::Ran { output, .. } = probe(
-                self.run,
-                there,
-                CommandLine::from_quoted(command),
-                baseline.as_root,
-            )
-            .await
-                && !output.trim().is_empty()
-            {
-                log.extend(["\nthe log of ", unit, " ends:"]);
-                log.extend(output.lines().flat_map(|line| ["\n  ", line]));
-            }
-        }
+        let units = Vec::from_iter(found.iter().filter_map(Difference::unit));
+        let mut log = read_logs(self.run, there, &units, baseline.as_root).await;
         for difference in &found {
             if let (Difference::Port(port), Some(before)) = (difference, &baseline.state)
                 && let Some(pattern) = before.pattern_for_client_port(port)

@@ -6,9 +6,11 @@ use crate::evaluate::{Ask, Reply, error_summary};
 use crate::library::HostState;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
-use crate::value::{CommandLine, Privilege};
+use crate::value::{CommandLine, Privilege, quote};
 
 const READ_LIMIT: Duration = Duration::from_secs(60);
+/// Of so many units, a failure shows the log.
+const LOGS_SHOWN: usize = 3;
 
 /// Sends a reading as root where the run may, and returns whether it did.
 pub(super) async fn read_host(
@@ -16,14 +18,45 @@ pub(super) async fn read_host(
     there: &ExecutionContext,
     command: CommandLine,
 ) -> (Reply, bool) {
-    let installation = &run.plan.inventory.installation;
-    let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
-    let as_root = there.as_root || there.node().is_some_and(may_become);
+    let as_root = may_read_as_root(run, there);
     match probe(run, there, command.clone(), as_root).await {
         // The sudoers may allow no shell.
         Reply::Silent(_) if as_root => (probe(run, there, command, false).await, false),
         reply => (reply, as_root),
     }
+}
+
+pub(super) fn may_read_as_root(run: &Executor<'_>, there: &ExecutionContext) -> bool {
+    let installation = &run.plan.inventory.installation;
+    let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
+    there.as_root || there.node().is_some_and(may_become)
+}
+
+/// The last lines that these units have logged, each after a line end.
+pub(super) async fn read_logs(
+    run: &Executor<'_>,
+    there: &ExecutionContext,
+    units: &[&str],
+    as_root: bool,
+) -> String {
+    let mut log = String::new();
+    for &unit in units.iter().take(LOGS_SHOWN) {
+        let (field, name) = unit
+            .split_once('/')
+            .map_or(("UNIT", unit), |(_, name)| ("USER_UNIT", name));
+        // The lines of systemd would crowd out those of the unit itself.
+        let command = format!(
+            "{{ journalctl -q -b -o cat -n 5 _SYSTEMD_{field}={0}; journalctl -q -b -o cat -n 2 {field}={0}; }} | uniq | cut -c 1-300",
+            quote(name)
+        );
+        if let Reply::Ran { output, .. } = probe(run, there, CommandLine::from_quoted(command), as_root).await
+            && !output.trim().is_empty()
+        {
+            log.extend(["\nthe log of ", unit, " ends:"]);
+            log.extend(output.lines().flat_map(|line| ["\n  ", line]));
+        }
+    }
+    log
 }
 
 pub(super) async fn probe(

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Gate;
+use super::host_reading::{may_read_as_root, read_logs};
 use crate::inventory::NodeName;
 use crate::inventory::Revision;
 use crate::journal::RunFailureKind;
@@ -10,6 +11,7 @@ use crate::messages;
 use crate::plan::{ServiceTarget, order_services};
 use crate::run::execution_context::{ExecutionContext, Interrupt, Started};
 use crate::run::overlap::NextWait;
+use crate::shell::Ended;
 use crate::syntax::ServiceAction;
 
 impl Gate<'_, '_> {
@@ -155,7 +157,34 @@ impl Gate<'_, '_> {
             true => messages::start_inside_losing(&target.name()),
             false => messages::start_and_resume(&target.name(), node),
         };
-        Err(context.fail(RunFailureKind::Failed, message).with_help(help))
+        let log = Box::pin(self.read_log(context, target)).await;
+        Err(context
+            .fail(RunFailureKind::Failed, message)
+            .with_help(help + &log))
+    }
+
+    /// What the units of a service have logged last; nothing if it has none.
+    async fn read_log(&self, context: &ExecutionContext, target: &ServiceTarget) -> String {
+        if self.run.plan.inventory.is_simulated || self.run.is_history(context) {
+            return String::new();
+        }
+        let services = self.run.services();
+        let Ok(stop) = services
+            .action_command(context, target, ServiceAction::Stop)
+            .await
+        else {
+            return String::new();
+        };
+        let names = Ended::by([stop.as_str()]).interrupted;
+        // The journal knows a unit only by its full name.
+        let units = Vec::from_iter(
+            names
+                .iter()
+                .map(|it| format!("{}.service", it.trim_end_matches(".service"))),
+        );
+        let units = Vec::from_iter(units.iter().map(String::as_str));
+        let there = context.further("log");
+        read_logs(self.run, &there, &units, may_read_as_root(self.run, context)).await
     }
 
     /// Earlier versions ended a `losing` without its instances. A resume must replay such an end as it happened.
