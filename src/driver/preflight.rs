@@ -145,14 +145,14 @@ impl NodeCheck<'_, '_> {
         let (mut services, mut modules) = (BTreeSet::new(), BTreeSet::new());
         for change in changes {
             // The runbook may install what it only starts.
-            let Some((target, _)) = change
+            let Some((target, action)) = change
                 .service
                 .as_ref()
                 .filter(|(_, action)| *action != ServiceAction::Start)
             else {
                 continue;
             };
-            faults.extend(self.check_plain_unit(target));
+            faults.extend(self.check_plain_unit(target, *action));
             if services.insert(target.key()) {
                 faults.extend(self.check_unit(target, change.as_root).await);
             }
@@ -294,8 +294,9 @@ impl NodeCheck<'_, '_> {
         }
     }
 
-    /// The module `systemd` takes any unit's name, but knows nothing of the quorum behind it.
-    fn check_plain_unit(&self, target: &ServiceTarget) -> Option<String> {
+    /// The module `systemd` takes any unit's name, but knows nothing of the quorum behind it. A plan guards the
+    /// services that the inventory declares, unless their unit stays stopped.
+    fn check_plain_unit(&self, target: &ServiceTarget, action: ServiceAction) -> Option<String> {
         let (program, inventory) = (&self.plan.program, &self.plan.inventory);
         if program.origin(target.service.span) != Origin::SYSTEMD {
             return None;
@@ -303,7 +304,9 @@ impl NodeCheck<'_, '_> {
         let names = target.instances.to_string();
         let owner = program.settings.units.iter().find(|unit| {
             let service = program.service(&unit.module, &unit.service);
+            let is_guarded_by_plan = action != ServiceAction::Stop && program.is_declared(&unit.module);
             !program.suggested.contains(&unit.module)
+                && !is_guarded_by_plan
                 && service.is_some_and(|it| {
                     it.is_guarded()
                         && inventory
@@ -312,6 +315,12 @@ impl NodeCheck<'_, '_> {
                 })
                 && names.split_whitespace().any(|name| unit.is_managed_as(name))
         })?;
+        if program.is_declared(&owner.module) {
+            return Some(format!(
+                "`unit {names}` would bypass the guards of [services.{0}]; write `stop {0}`",
+                owner.service
+            ));
+        }
         Some(format!(
             "`unit {names}` would bypass the guards of {}; use that module's service `{}`, or one of its runbooks",
             owner.module, owner.service

@@ -2,6 +2,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::PlanError;
+use super::declared_units::KnownTexts;
 use super::step::{Hooks, OnStep, Plan, Step, StepId, StepKind};
 use super::take_out::{HostVerb, TakenOut};
 use crate::check::conventions::ON_KEEP_ALERTS;
@@ -224,6 +225,8 @@ pub(super) struct Builder<'a> {
     pub program: &'a Program,
     pub inventory: &'a Inventory,
     pub arguments: &'a [(String, Value)],
+    /// Of the script, or of the current verb.
+    pub texts: KnownTexts,
     pub taken_out: TakenOut,
     /// The services that the script has stopped above and not started since, after their nodes, all as written.
     pub stopped: Vec<(String, String)>,
@@ -282,10 +285,14 @@ impl Plan {
 
 impl<'a> Builder<'a> {
     fn new(program: &'a Program, inventory: &'a Inventory, arguments: &'a [(String, Value)]) -> Self {
+        let texts = arguments
+            .iter()
+            .filter(|(_, value)| matches!(value, Value::Text(_)));
         Builder {
             program,
             inventory,
             arguments,
+            texts: Vec::from_iter(texts.map(|(name, value)| (name.clone(), value.to_string()))),
             taken_out: TakenOut::default(),
             stopped: Vec::new(),
             next: 0,
@@ -501,7 +508,10 @@ impl<'a> Builder<'a> {
             .then(|| self.program.verb_by_hand(&verb))
             .flatten();
         let statements = &by_hand.unwrap_or(&verb).body;
+        let passed = self.texts_passed(&verb, &call.arguments);
+        let outer_texts = std::mem::replace(&mut self.texts, passed);
         let body = self.block(&verb.module, statements, !verb.undoes_with_caller);
+        self.texts = outer_texts;
         self.done_when = outer;
         self.calls.pop();
         Ok(Some(StepKind::Verb {

@@ -27,6 +27,8 @@ struct Leaving {
     /// `restart`, `stop`, `reboot`, `losing` or `run`, for verbs that want to know.
     action: &'static str,
     services: Vec<Arc<ServiceDefinition>>,
+    /// Those that the statement reaches under another name. Only the take-out asks their budgets.
+    unnamed: Vec<Arc<ServiceDefinition>>,
     is_whole_host: bool,
     /// Whether the script asks for it, so that even services that it has stopped take part.
     is_requested: bool,
@@ -53,10 +55,14 @@ impl Builder<'_> {
     ) -> Result<Option<StepKind>, PlanError> {
         let at = statement.span;
         let plain = |it: &mut Self| it.kind(module, &statement.node, at);
+        let mut unnamed = self.declared_behind_unit(module, &statement.node);
+        unnamed.retain(|it| !self.is_stopped(it));
         let leaving = match &statement.node {
             _ if self.taken_out.is_off => None,
             Statement::Outage { .. } | Statement::Locally(_) => return self.without_take_out(plain),
-            Statement::Losing { services, .. } if services.take_out() == Some(false) => {
+            Statement::Losing { services, .. }
+                if services.take_out() == Some(false) && unnamed.is_empty() =>
+            {
                 return self.without_take_out(plain);
             }
             Statement::On(on) => {
@@ -76,16 +82,20 @@ impl Builder<'_> {
             let id = it.next_id();
             Ok(Vec::from_iter(plain(it)?.map(|kind| Step { id, span: at, kind })))
         };
-        match leaving
-            .map(|leaving| self.around(leaving, at, work))
-            .transpose()?
-        {
-            Some(Some(kind)) => Ok(Some(kind)),
-            _ => {
-                self.note_stops(module, &statement.node);
-                plain(self)
+        let taken_out = match leaving {
+            Some(mut leaving) => {
+                leaving.services.extend(unnamed.iter().cloned());
+                self.around(Leaving { unnamed, ..leaving }, at, work)?
             }
+            None if unnamed.is_empty() => None,
+            // `take-out=no` spares the steps of the modules, but no budget.
+            None => Some(take_out(&unnamed, work(self)?, at)),
+        };
+        if taken_out.is_some() {
+            return Ok(taken_out);
         }
+        self.note_stops(module, &statement.node);
+        plain(self)
     }
 
     /// One take-out for the rest of a host's block, if that begins with a stop and brings the same services back.
@@ -261,16 +271,11 @@ impl Builder<'_> {
         let leaving = &leaving;
         let mut inner = self.taken_out.clone();
         let (mut body, lost) = self.without_take_out(|it| it.leaving_steps(leaving, &mut inner, at))?;
-        if body.is_empty() {
+        if body.is_empty() && leaving.unnamed.is_empty() {
             return Ok(None);
         }
         body.extend(self.taking_out(inner, work)?);
-        let word = |text: String| Spanned::new(Expression::Word(text), at);
-        let arguments = Arguments {
-            positional: lost.iter().map(|it| word(service_key(it))).collect(),
-            named: vec![(Spanned::new(MARK.to_owned(), at), word("later".to_owned()))],
-        };
-        Ok(Some(StepKind::Losing(arguments, body)))
+        Ok(Some(take_out(&lost, body, at)))
     }
 
     fn leaving(&self, module: &str, statement: &Statement) -> Option<Leaving> {
@@ -306,7 +311,7 @@ impl Builder<'_> {
             services,
             is_whole_host,
             is_requested: request == Some(true),
-            verbs: Vec::new(),
+            ..Leaving::default()
         })
     }
 
@@ -339,8 +344,8 @@ impl Builder<'_> {
             },
             services,
             is_whole_host,
-            is_requested: false,
             verbs: impact.verbs.clone(),
+            ..Leaving::default()
         })
     }
 
@@ -430,7 +435,7 @@ impl Builder<'_> {
                 && (["losing", "reboot"].contains(&leaving.action)
                     || program.service_verb(it, ON_LEAVE).is_some())
         });
-        lost.extend(early.cloned());
+        lost.extend(early.chain(&leaving.unnamed).cloned());
         lost.retain(|it| {
             it.budget.is_some()
                 || (it.is_guarded() && !inventory.installation.predates(Revision::AllTakeOuts))
@@ -503,6 +508,15 @@ impl Builder<'_> {
         };
         Ok(self.verb(&verb.module, &call, at)?.map(step))
     }
+}
+
+fn take_out(lost: &[Arc<ServiceDefinition>], body: Vec<Step>, at: Span) -> StepKind {
+    let word = |text: String| Spanned::new(Expression::Word(text), at);
+    let arguments = Arguments {
+        positional: lost.iter().map(|it| word(service_key(it))).collect(),
+        named: vec![(Spanned::new(MARK.to_owned(), at), word("later".to_owned()))],
+    };
+    StepKind::Losing(arguments, body)
 }
 
 /// `$node in NODES`. The nodes are written out, so that a dry run and a plan know the answer.

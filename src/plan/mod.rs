@@ -5,6 +5,7 @@
 
 mod block_checks;
 mod build;
+mod declared_units;
 mod error;
 mod forecast;
 mod identity;

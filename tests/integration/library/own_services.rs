@@ -111,6 +111,40 @@ fn wrong_table_names_its_key() {
 }
 
 #[test]
+fn restart_of_a_unit_counts_against_the_table_that_names_it() {
+    for keys in ["", "watch = '5s'", "leave = 'a'\nback = 'b'"] {
+        for (step, reaches_shop) in [
+            ("restart unit store", true),
+            ("restart unit \"store.service\" take-out=no", true),
+            ("restart unit cron \"sto*\"", true),
+            ("restart unit $name", true),
+            ("again store", true),
+            ("again what=$name", true),
+            ("let found = probe \"echo store\"; restart unit $found", true),
+            ("losing unit store < note \"down\" >", true),
+            ("restart unit cron take-out=no", false),
+            ("again cron", false),
+            ("again $other", false),
+        ] {
+            let folder = Folder::new(
+                &format!("{GROUPS}{SYSTEMD}[services.shop]\non = 'web'\nunit = 'store'\n{keys}\n"),
+                &format!(
+                    "use systemd\nparam name: string = store\nparam other: string = cron\n\
+                     verb again(what: string) < restart unit $what take-out=no >\n\
+                     on w1 < losing shop < on w2 < {step} > > >"
+                ),
+            );
+            let expected = if reaches_shop { 4 } else { 0 };
+            assert_eq!(
+                folder.simulate(&["run", "work"]).0,
+                Some(expected),
+                "{step}, {keys}"
+            );
+        }
+    }
+}
+
+#[test]
 fn declared_budget_sets_the_pace_of_reboots() {
     for (budget, most) in [
         ("", 1),
