@@ -66,6 +66,11 @@ become_arbitrator() {
 }
 
 # n3 votes but has no data, so each of the two servers can be spared in turn.
+# The fault must come between two restarts: no cluster of three survives one while a server is stopping. The first 5s
+# of `settle` are over when the first server counts as back.
+arrange_killed() { settings=(settle=10s); }
+arrange_cut() { arrange_killed; }
+
 arrange_arbitrator() {
     as_root n3 become_arbitrator
     as_root n1 await_health
