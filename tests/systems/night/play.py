@@ -23,6 +23,7 @@ ROUNDS = 4
 # Exit codes that are no refusal: an unknown outcome, a lock, a question, a parked run, a signal.
 NO_REFUSAL = (6, 7, 8, 9, 129, 130, -signal.SIGKILL, -signal.SIGHUP, -signal.SIGINT)
 NOTHING_STARTED = (2, 7, 8)
+WRONG_USAGE = 2
 RUNBOOK_REFUSED = 3
 UNKNOWN_OUTCOME = 6
 # Nobody watches a run wait for longer than this.
@@ -301,7 +302,9 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
     """The command that a summary offers, with the answers that it asks for. The operator overrides nothing."""
     summary = one_line(command.summary)
     offered = re.findall(r"quorate resume (\d{8}-\S+?)(?=[\s`]|$)", summary)
-    if repeats or "start a new run" in summary:
+    # A command that was killed at once has left no run.
+    has_no_run = command.words == ["quorate", "resume"] and command.process.returncode == WRONG_USAGE
+    if repeats or has_no_run or "start a new run" in summary:
         words = first
     elif offered:
         words = ["quorate", "resume", offered[-1]]
