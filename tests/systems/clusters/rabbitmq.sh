@@ -2,6 +2,8 @@
 # RabbitMQ with a quorum queue. The application needs TLS and a password; only root and rabbitmq can read the cookie.
 groups=(rabbit_nodes)
 service=rabbitmq-server
+# A silent peer counts as down after `net_ticktime`, 60s, and up to a quarter more.
+failover=75
 
 configure() {
     local host
