@@ -2,7 +2,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use super::PlanError;
-use super::declared_units::KnownTexts;
 use super::step::{Hooks, OnStep, Plan, Step, StepId, StepKind};
 use super::take_out::{HostVerb, TakenOut};
 use crate::check::conventions::ON_KEEP_ALERTS;
@@ -220,6 +219,9 @@ fn unknown_service(program: &Program, value: &Value) -> Option<String> {
         _ => None,
     }
 }
+
+/// The parameters whose text a plan knows, by name.
+pub(super) type KnownTexts = Vec<(String, String)>;
 
 pub(super) struct Builder<'a> {
     pub program: &'a Program,

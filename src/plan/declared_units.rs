@@ -2,12 +2,9 @@
 
 use std::sync::Arc;
 
-use super::build::Builder;
+use super::build::{Builder, KnownTexts};
 use crate::check::{Origin, ServiceDefinition, VerbDefinition};
 use crate::syntax::{Arguments, Expression, ServiceAction, Statement, TemplatePart};
-
-/// The parameters whose text a plan knows, by name.
-pub(super) type KnownTexts = Vec<(String, String)>;
 
 impl Builder<'_> {
     /// A name that only a run will know may be that of any of them.
