@@ -19,3 +19,10 @@ END
     done
 done
 no_leftovers
+
+# If both have kept the old link, the second finds that very link back in its place.
+ln -P node/link restored-link
+echo "on n1 < copy 'new/' to '$PWD/node'; run \"ln -Pf $PWD/restored-link $PWD/node/link\"; run \"false\" >" >shared.runbook
+ends 1 run shared.runbook
+has_text node/file old; equal "$(readlink node/link)" old
+no_leftovers
