@@ -40,7 +40,7 @@ impl Impact {
         self.reboots || self.effect(service).is_some_and(|it| it != Effect::Start)
     }
 
-    fn add(&mut self, service: &ServiceDefinition, effect: Effect) {
+    pub(crate) fn add(&mut self, service: &ServiceDefinition, effect: Effect) {
         let known = self.effects.entry(service.qualified_name()).or_insert(effect);
         *known = known.then(effect);
     }

@@ -61,6 +61,31 @@ impl ServiceDefinition {
             .is_empty()
     }
 
+    /// Whether it has no guards, and manages whichever unit its instance names, as `unit` of the module `systemd` does.
+    pub(crate) fn is_plain_unit(&self) -> bool {
+        if self.instance.is_none() || self.is_guarded() {
+            return false;
+        }
+        let units = crate::shell::Ended::by([self.stop_command().as_str()]).interrupted;
+        units.iter().any(|it| it.trim_end_matches(".service") == "*")
+    }
+
+    /// The units that its own command names.
+    fn managed_units(&self) -> Vec<String> {
+        let mut units = Vec::new();
+        for command in read_command(&CommandText::given(&self.stop_command(), 0)).commands {
+            command.each_way(|words| {
+                units.extend(
+                    managed(words)
+                        .into_iter()
+                        .flat_map(|(_, names)| names)
+                        .map(str::to_owned),
+                )
+            });
+        }
+        units
+    }
+
     fn stop_command(&self) -> String {
         let parts = self.command.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) => text.as_str(),
@@ -150,24 +175,35 @@ impl Program {
         Some(read_command(&CommandText::given(&text.to_string(), 0)))
     }
 
+    /// The names and patterns under which `systemctl` reaches a service.
+    pub(crate) fn unit_names(&self, service: &ServiceDefinition) -> Vec<String> {
+        let mut names = match self.settings.unit(&service.module, &service.name) {
+            Some(unit) => [&unit.names[..], &unit.given_names].concat(),
+            None => service.managed_units(),
+        };
+        for name in &mut names {
+            name.truncate(name.trim_end_matches(".service").len());
+        }
+        names.retain(|it| it != "*");
+        names.sort();
+        names.dedup();
+        names
+    }
+
+    /// Whether a name or pattern may mean the unit of a service.
+    pub(crate) fn is_unit_of(&self, name: &str, service: &ServiceDefinition) -> bool {
+        let mut units = self.unit_names(service).into_iter();
+        units.any(|unit| super::pattern::meet(&unit, name.trim_end_matches(".service")))
+    }
+
     /// How the observer finds a service: its key, its units, and a pattern for its processes.
     pub(crate) fn observer_arguments(&self, service: &ServiceDefinition) -> String {
-        let (mut units, mut daemons) = (Vec::new(), vec![service.name.clone()]);
+        let (mut units, mut daemons) = (service.managed_units(), vec![service.name.clone()]);
         let shapes = service
             .stands_for
             .iter()
             .filter_map(|it| CommandShape::read(&it.node).ok());
         daemons.extend(shapes.flat_map(|it| it.killed()));
-        for command in read_command(&CommandText::given(&service.stop_command(), 0)).commands {
-            command.each_way(|words| {
-                units.extend(
-                    managed(words)
-                        .into_iter()
-                        .flat_map(|(_, names)| names)
-                        .map(str::to_owned),
-                )
-            });
-        }
         let unit = self.settings.unit(&service.module, &service.name);
         units.extend(
             unit.iter()

@@ -6,15 +6,14 @@ use std::time::Duration;
 use futures_util::stream::{self, StreamExt};
 use serde::Serialize;
 
+use crate::check::UnitDefinition;
 use crate::check::conventions::SETTINGS_WORK;
-use crate::check::{Origin, UnitDefinition};
 use crate::diagnostic::Span;
 use crate::evaluate::{Reply, error_summary};
 use crate::inventory::{NodeName, NodeSet, SecretSource};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::library::{SERVER_UNIT_PROGRAM, UnitState};
-use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget, forecast};
-use crate::project::INSTALLATION;
+use crate::plan::{DEFAULT_FAN_OUT, Forecast, INSTALLATION, Plan, PlannedChange, ServiceTarget, forecast};
 use crate::run::{Inspector, Overrides, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
@@ -145,14 +144,14 @@ impl NodeCheck<'_, '_> {
         let (mut services, mut modules) = (BTreeSet::new(), BTreeSet::new());
         for change in changes {
             // The runbook may install what it only starts.
-            let Some((target, action)) = change
+            let Some((target, _)) = change
                 .service
                 .as_ref()
                 .filter(|(_, action)| *action != ServiceAction::Start)
             else {
                 continue;
             };
-            faults.extend(self.check_plain_unit(target, *action));
+            faults.extend(change.bypass.clone());
             if services.insert(target.key()) {
                 faults.extend(self.check_unit(target, change.as_root).await);
             }
@@ -292,39 +291,6 @@ impl NodeCheck<'_, '_> {
             )),
             _ => None,
         }
-    }
-
-    /// The module `systemd` takes any unit's name, but knows nothing of the quorum behind it. A plan guards the
-    /// services that the inventory declares, unless their unit stays stopped.
-    fn check_plain_unit(&self, target: &ServiceTarget, action: ServiceAction) -> Option<String> {
-        let (program, inventory) = (&self.plan.program, &self.plan.inventory);
-        if program.origin(target.service.span) != Origin::SYSTEMD {
-            return None;
-        }
-        let names = target.instances.to_string();
-        let owner = program.settings.units.iter().find(|unit| {
-            let service = program.service(&unit.module, &unit.service);
-            let is_guarded_by_plan = action != ServiceAction::Stop && program.is_declared(&unit.module);
-            !program.suggested.contains(&unit.module)
-                && !is_guarded_by_plan
-                && service.is_some_and(|it| {
-                    it.is_guarded()
-                        && inventory
-                            .group(&it.group)
-                            .is_some_and(|group| group.contains(self.node))
-                })
-                && names.split_whitespace().any(|name| unit.is_managed_as(name))
-        })?;
-        if program.is_declared(&owner.module) {
-            return Some(format!(
-                "`unit {names}` would bypass the guards of [services.{0}]; write `stop {0}`",
-                owner.service
-            ));
-        }
-        Some(format!(
-            "`unit {names}` would bypass the guards of {}; use that module's service `{}`, or one of its runbooks",
-            owner.module, owner.service
-        ))
     }
 
     async fn check_settings(&self, module: &str, as_root: bool) -> Option<String> {

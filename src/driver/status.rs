@@ -249,6 +249,7 @@ fn restart_of_everything(plan: &Plan) -> Forecast {
         for node in plan.inventory.group(&service.group).into_iter().flatten() {
             let service = Some((ServiceTarget::whole(service.clone()), ServiceAction::Restart));
             work.changes.push(PlannedChange {
+                bypass: None,
                 node: node.clone(),
                 service,
                 as_root: false,

@@ -4,6 +4,8 @@ use super::messages;
 
 messages! {
     not_in_group(node, group) = "{node} is not in {group}";
+    bypasses_guards(unit, source, service) =
+        "`{unit}` would bypass the guards of {source}; write `{service}` instead";
     passed_over(service, why) = "{service} is skipped: {why}";
     not_installed() = "it is not installed here";
     unknown_presence(service, why) = "cannot determine whether {service} is installed: {why}";

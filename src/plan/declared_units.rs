@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::build::{Builder, KnownTexts};
-use crate::check::{Origin, ServiceDefinition, VerbDefinition};
+use crate::check::{ServiceDefinition, VerbDefinition};
 use crate::syntax::{Arguments, Expression, ServiceAction, Statement, TemplatePart};
 
 impl Builder<'_> {
@@ -19,17 +19,19 @@ impl Builder<'_> {
         let words = Vec::from_iter(words.map(|it| self.known_text(&it.node)));
         let is_plain_unit = |word: &Option<String>| {
             let service = word.as_ref().and_then(|it| program.service(module, it));
-            service.is_some_and(|it| it.instance.is_some() && program.origin(it.span) == Origin::SYSTEMD)
+            service.is_some_and(|it| it.is_plain_unit())
         };
         let Some(at) = words.iter().position(is_plain_unit) else {
             return Vec::new();
         };
         let is_reached = |service: &&Arc<ServiceDefinition>| {
-            let Some(unit) = program.settings.unit(&service.module, &service.name) else {
+            if program.settings.unit(&service.module, &service.name).is_none() {
                 return false;
-            };
+            }
             let may_name = |word: &Option<String>| match word {
-                Some(names) => names.split_whitespace().any(|name| unit.is_managed_as(name)),
+                Some(names) => names
+                    .split_whitespace()
+                    .any(|name| program.is_unit_of(name, service)),
                 None => true,
             };
             program.is_declared(&service.module) && words[at + 1..].iter().any(may_name)

@@ -5,8 +5,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use super::resolve::{Command, Part, Resolver, Scope, When, for_each_part};
+use super::unit_owners::bypass_by_unit;
 use super::watched::{POOLS, watched_groups};
-use super::{NodeLimit, OnStep, Plan, ServiceTarget, Step, StepId, StepKind, steps_within};
+use super::{NodeLimit, OnStep, Plan, ServiceTarget, Step, StepId, StepKind, service_key, steps_within};
 use crate::check::ServiceDefinition;
 use crate::diagnostic::Span;
 use crate::evaluate::Groups;
@@ -45,6 +46,8 @@ pub(crate) struct PlannedChange {
     pub service: Option<(ServiceTarget, ServiceAction)>,
     /// Whether it is in a block `as root`.
     pub as_root: bool,
+    /// Why it is refused, if it takes a guarded service down as a plain unit.
+    pub bypass: Option<String>,
 }
 
 impl Plan {
@@ -140,17 +143,20 @@ pub(crate) fn forecast(plan: &Plan, limit: Option<&NodeSet>) -> Forecast {
         match (part, scope.node()) {
             (Part::Refused(nodes), _) => _ = found.skipped.get_or_insert((step.span, nodes.clone())),
             (Part::MeasuredServices, _) => _ = found.modules.insert(None),
-            (Part::TakeDown(target), _) => found.add(scope, Some((target.clone(), ServiceAction::Status))),
+            (Part::TakeDown(target), _) => {
+                let service = Some((target.clone(), ServiceAction::Status));
+                found.add(scope, service, bypass(plan, scope, target));
+            }
             (
                 Part::Command(Command {
                     service: service @ Some(_),
                     ..
                 }),
                 _,
-            ) => found.add(scope, service.clone()),
+            ) => found.add(scope, service.clone(), None),
             (Part::Command(command), Some(node)) if command.acts && command.is_complete => {
                 if matches!(step.kind, StepKind::Reboot(_)) {
-                    found.add(scope, None);
+                    found.add(scope, None, None);
                 } else if command.line.needs_root() {
                     found.root_commands.push((node.clone(), command.line.clone()));
                 }
@@ -171,14 +177,29 @@ pub(crate) fn forecast(plan: &Plan, limit: Option<&NodeSet>) -> Forecast {
     found
 }
 
+fn bypass(plan: &Plan, scope: &Scope, target: &ServiceTarget) -> Option<String> {
+    let node = scope.node().filter(|_| !scope.in_outage)?;
+    bypass_by_unit(&plan.program, target, |owner| {
+        let members = scope.groups.of(&plan.inventory, &owner.group);
+        members.is_some_and(|it| it.contains(node))
+            && !scope.losing.contains(&(service_key(owner), Some(node.clone())))
+    })
+}
+
 impl Forecast {
-    fn add(&mut self, scope: &Scope, service: Option<(ServiceTarget, ServiceAction)>) {
+    fn add(
+        &mut self,
+        scope: &Scope,
+        service: Option<(ServiceTarget, ServiceAction)>,
+        bypass: Option<String>,
+    ) {
         self.modules
             .extend(service.iter().map(|(it, _)| Some(it.service.module.clone())));
         self.changes.extend(scope.node().map(|node| PlannedChange {
             node: node.clone(),
             service,
             as_root: scope.as_root,
+            bypass,
         }));
     }
 }

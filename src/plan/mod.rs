@@ -17,6 +17,7 @@ pub(crate) mod resolve;
 mod service_target;
 mod step;
 mod take_out;
+mod unit_owners;
 mod watched;
 
 #[doc(hidden)]
@@ -35,3 +36,4 @@ pub use service_target::{ServiceTarget, service_key};
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
 pub(crate) use step::{REBOOT_EVERY, steps_within};
 pub(crate) use take_out::{is_take_out, leaving_verbs};
+pub(crate) use unit_owners::{INSTALLATION, bypass_by_unit, names_unit_of, source_of, unit_owners};

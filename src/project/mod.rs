@@ -34,7 +34,6 @@ pub(crate) use limit::limit_of_remaining;
 pub use limit::read_limit;
 pub use options::InventoryChoice;
 pub(crate) use other_names::complete_cluster;
-pub(crate) use overrides::INSTALLATION;
 pub use overrides::{check_overrides, drop_overridden, read_overrides};
 pub use parameters::{ask_for_value, missing_parameters};
 pub use read::read_text;

@@ -7,9 +7,6 @@ use crate::journal::OverriddenFinding;
 use crate::messages;
 use crate::run::{OWN_MACHINE, Override, budget_name};
 
-/// The name of the checks before a run for `--override`.
-pub(crate) const INSTALLATION: &str = "installation";
-
 /// Findings of a run itself, which no checker can make.
 const RUN_FINDINGS: &[&str] = &[
     "inventory-differs",
@@ -22,7 +19,7 @@ const RUN_FINDINGS: &[&str] = &[
     crate::run::LEADER_DONE,
     crate::run::LEADER_FIRST,
     crate::run::MEMBER_DOWN,
-    INSTALLATION,
+    crate::plan::INSTALLATION,
     crate::plan::LIMIT_ORDER,
     crate::plan::LIMIT_SKIPS_STEP,
     // Of commands whose values show only in the run what they do.

@@ -47,6 +47,7 @@ impl Executor<'_> {
             }
         };
         let target = self.services().present(context, "losing", &node, target).await?;
+        self.services().refuse_bypasses(context, &node, &target)?;
         // Like a `reboot`, `losing $node` checks the services of an enclosing `losing` again.
         let target: Vec<ServiceTarget> = target
             .into_iter()

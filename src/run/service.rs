@@ -10,7 +10,7 @@ use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
 use crate::messages;
-use crate::plan::{Hooks, ServiceTarget, order_services};
+use crate::plan::{Hooks, INSTALLATION, ServiceTarget, bypass_by_unit, order_services};
 use crate::syntax::{Arguments, ServiceAction, ServiceCall, Template};
 use crate::value::{CommandKind, CommandLine, Privilege, Value};
 
@@ -40,6 +40,9 @@ impl<'w> Services<'_, 'w> {
         let action = call.action.node;
         let target = self.service_targets(context, action, &call.arguments).await?;
         let target = self.present(context, action.word(), &node, target).await?;
+        if matches!(action, ServiceAction::Stop | ServiceAction::Restart) {
+            self.refuse_bypasses(context, &node, &target)?;
+        }
         match action {
             ServiceAction::Stop => self.stop(context, &node, target).await?,
             ServiceAction::Start => {
@@ -167,6 +170,29 @@ impl<'w> Services<'_, 'w> {
                 Err(context.fail(kind_of(&reply), message))
             }
         }
+    }
+
+    /// Refuses a plain unit that is a guarded service. The checks before the run miss a measured name or node.
+    pub(super) fn refuse_bypasses(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        targets: &[ServiceTarget],
+    ) -> Result<(), Interrupt> {
+        if context.outage.is_some() {
+            return Ok(());
+        }
+        for target in targets {
+            let bypass = bypass_by_unit(&self.run.plan.program, target, |owner| {
+                self.run.group_of(owner).contains(node)
+                    && !context.is_losing(&ServiceTarget::whole(owner.clone()), node)
+            });
+            // An older release may have taken the step already.
+            if let Some(message) = bypass.filter(|_| !self.run.is_history(context)) {
+                self.run.refuse(context, INSTALLATION, message, None)?;
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn hooks(&self, target: &ServiceTarget) -> Option<&'w Hooks> {
@@ -496,6 +522,7 @@ impl<'w> Services<'_, 'w> {
             .service_targets(context, ServiceAction::Stop, services)
             .await?;
         let target = self.present(context, "leave", &node, target).await?;
+        self.refuse_bypasses(context, &node, &target)?;
         self.stop(context, &node, target.clone()).await?;
         for one in target {
             self.forget_stopped(context, &node, &one);

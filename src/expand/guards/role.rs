@@ -330,11 +330,15 @@ impl Expander<'_> {
                 let presence = match dependent.optional.clone() {
                     Some(test) => {
                         let inner = self.service_here(context, &other, "status");
-                        self.template_command(&inner, &test)?.text
+                        let word = self.template_command(&inner, &test)?;
+                        all.extend(word.before);
+                        word.text
                     }
                     None => "there".to_owned(),
                 };
-                let status = self.commands(context, &other, "status")?.words.join(" ");
+                let commands = self.commands(context, &other, "status")?;
+                all.extend(commands.before);
+                let status = commands.words.join(" ");
                 all.push(vec![format!(
                     "ask_dependent {name} {} {place} {beyond} {presence} {status}",
                     one.name
@@ -363,7 +367,9 @@ impl Expander<'_> {
                 instances: Instances::All,
             };
             if need.on_same_node {
-                let status = self.commands(context, &needed, "status")?.words.join(" ");
+                let commands = self.commands(context, &needed, "status")?;
+                all.extend(commands.before);
+                let status = commands.words.join(" ");
                 all.push(vec![format!("needs_here {} {} {status}", one.name, needed.name)]);
                 continue;
             }

@@ -1,7 +1,10 @@
 //! `run` and `probe`.
 
+use std::sync::Arc;
+
 use super::lines::{all_of, block, comment, single};
 use super::step::Lines;
+use crate::check::{Impact, ServiceDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
@@ -15,6 +18,9 @@ use crate::plan::{Step, describe_test};
 use crate::shell::find_power_command;
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart, Variable, find_all};
 use crate::value::{ProgramCode, Type, Value};
+
+/// Stands for a measured value that has no variable in the script.
+const UNKNOWN: &str = "$unknown";
 
 impl Expander<'_> {
     /// The line of a command that goes to the node in hand, or is carried out on this machine.
@@ -49,7 +55,8 @@ impl Expander<'_> {
         if let Expression::Text(template) = &call.command.node {
             command = self.mark_word(&context.scope.module, template, command);
         }
-        let (mut before, impact) = (command.before.clone(), self.impact_of(context, call));
+        let (mut before, mut impact) = (command.before.clone(), self.impact_of(context, call));
+        let possible = self.add_possible_effects(context, call, &mut impact);
         let power = find_power_command(command.text.trim_matches(['"', '\'']))
             .or_else(|| find_power_command(&self.marked_text(context, &call.command).0));
         if let Some(power) = power.filter(|_| call.acts && !matches!(context.target, Target::Local)) {
@@ -93,7 +100,7 @@ impl Expander<'_> {
             }
         };
         let lines = self.observe_command(context, (step, call), before, run)?;
-        let lines = self.guard_command(context, call, &impact, lines)?;
+        let lines = self.guard_command(context, call, &impact, (&possible, &command), lines)?;
         let lines = self.watch_units(context, (step, call), lines);
         let lines = self.watch_host((step, call), lines);
         // After a command that cuts its connection, the runbook itself waits for the host.
@@ -101,6 +108,40 @@ impl Expander<'_> {
             return Ok(self.comparing(context, lines, true));
         }
         Ok(lines)
+    }
+
+    /// Adds what a command does to a guarded service if its measured values name that service's unit, as in
+    /// `systemctl restart $found`. Returns those services.
+    fn add_possible_effects(
+        &self,
+        context: &CodegenContext,
+        call: &CommandCall,
+        impact: &mut Impact,
+    ) -> Vec<Arc<ServiceDefinition>> {
+        let program = &self.plan.program;
+        let mut possible = Vec::new();
+        if context.target == Target::Local || impact.reboots || !program.values_may_reveal_impact(call) {
+            return possible;
+        }
+        let (text, variables) = self.marked_text(context, &call.command);
+        let text = variables
+            .iter()
+            .fold(text, |text, it| text.replace(&mark(it), UNKNOWN));
+        if !text.contains(UNKNOWN) {
+            return possible;
+        }
+        for service in program.guarded_services() {
+            let names = program.unit_names(service);
+            let Some(unit) = names.first().filter(|_| impact.effect(service).is_none()) else {
+                continue;
+            };
+            let named = program.impact_of_text(call, &text.replace(UNKNOWN, unit));
+            if let Some(effect) = named.effect(service) {
+                impact.add(service, effect);
+                possible.push(service.clone());
+            }
+        }
+        possible
     }
 
     /// Adds the watch for crashes to the lines of a command; see `run/gate/crash_watch/`.
@@ -217,7 +258,7 @@ impl Expander<'_> {
                             variables.push(own.name.clone());
                             mark(&own.name)
                         }
-                        (None, None) => "$unknown".to_owned(),
+                        (None, None) => UNKNOWN.to_owned(),
                     };
                 }
             }

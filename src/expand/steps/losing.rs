@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use super::lines::{all_of, block, grouped, handing_over, scope, scope_without_status};
 use super::service::{Instances, Use, names_of};
 use super::word::Word;
@@ -28,6 +30,7 @@ impl Expander<'_> {
         let why = self.names.take("reason_to_leave");
         all.push(vec![format!("{why}={}", word.text)]);
         all.extend(present);
+        all.extend(self.refuse_bypasses(&uses));
         let left = self.names.take("left_services");
         all.push(vec![format!("{left}=$due")]);
         all.extend(self.stop(context, &uses)?);
@@ -67,6 +70,7 @@ impl Expander<'_> {
                 self.present(context, "losing", uses)?
             }
         };
+        all.extend(self.refuse_bypasses(&uses));
         let lines = self.steps(context, body, gives)?;
         let program = &self.plan.program;
         if uses.is_empty() {
@@ -138,11 +142,13 @@ impl Expander<'_> {
     }
 
     /// Puts the lines of a command inside the guards of the services that it takes down, and follows up on its starts.
+    /// It affects the `possible` ones only if its `text` turns out to name their units.
     pub fn guard_command(
         &mut self,
         context: &CodegenContext,
         call: &CommandCall,
         impact: &Impact,
+        (possible, text): (&[Arc<ServiceDefinition>], &Word),
         command: Vec<String>,
     ) -> Result<Vec<String>, ExpandError> {
         if impact.reboots {
@@ -153,6 +159,15 @@ impl Expander<'_> {
         let (affected, mut all) = self.roles_here(context, affected);
         if affected.is_empty() {
             return Ok(command);
+        }
+        let is_possible = |one: &&Use| possible.iter().any(|it| Arc::ptr_eq(it, &one.service));
+        let unsure = Vec::from_iter(affected.iter().filter(is_possible));
+        if !unsure.is_empty() {
+            all.extend(text.before.clone());
+        }
+        for one in unsure {
+            let units = self.unit_words(&one.service);
+            all.push(vec![format!("only_if_named {} {}{units}", one.name, text.text)]);
         }
         let effect = |one: &Use| impact.effect(&one.service).unwrap_or(Effect::Interrupt);
         for one in &affected {
@@ -210,10 +225,7 @@ impl Expander<'_> {
         let mut after_failure = Vec::new();
         let services = uses.iter().map(|one| one.service.clone()).collect();
         for service in order_services(&self.plan.program, ServiceAction::Start, services) {
-            let Some(one) = uses
-                .iter()
-                .find(|one| std::sync::Arc::ptr_eq(&one.service, &service))
-            else {
+            let Some(one) = uses.iter().find(|one| Arc::ptr_eq(&one.service, &service)) else {
                 continue;
             };
             // Statements inside the block have named other instances since.

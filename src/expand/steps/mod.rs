@@ -10,7 +10,7 @@ pub(super) mod node_block;
 pub(super) mod observed;
 pub(super) mod own;
 pub(super) mod service;
-pub(super) mod service_lines;
+mod service_commands;
 pub(super) mod step;
 pub(super) mod verb;
 pub(super) mod word;

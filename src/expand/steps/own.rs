@@ -13,6 +13,10 @@ impl Expander<'_> {
             .iter()
             .map(|(service, _)| service.group.as_str())
             .collect();
+        for (service, _) in &self.services {
+            let owners = crate::plan::unit_owners(&self.plan.program, service);
+            groups.extend(owners.iter().map(|it| it.group.as_str()));
+        }
         groups.extend(self.changing.iter().map(String::as_str));
         if groups.is_empty() {
             return Vec::new();

@@ -7,7 +7,7 @@ use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::messages;
-use crate::plan::order_services;
+use crate::plan::{ServiceTarget, names_unit_of, order_services, source_of, unit_owners};
 use crate::syntax::{Arguments, ServiceAction, ServiceCall, Template};
 use crate::value::Value;
 
@@ -33,15 +33,6 @@ pub(crate) struct Use {
     pub instances: Instances,
 }
 
-/// The commands of a service for one action.
-pub(crate) struct Commands {
-    pub before: Vec<Vec<String>>,
-    /// One word a command; none when the instances are found out in the run.
-    pub words: Vec<String>,
-    /// What stands before and after an instance then.
-    pub around: Option<(String, String)>,
-}
-
 impl Expander<'_> {
     /// `stop`, `start`, `restart`, `status` on the node in hand.
     pub fn service_step(
@@ -61,6 +52,9 @@ impl Expander<'_> {
                 .into_iter()
                 .filter(|line| line.starts_with('#'));
             return Ok(skipped.chain(lines).collect());
+        }
+        if matches!(action, ServiceAction::Stop | ServiceAction::Restart) {
+            all.extend(self.refuse_bypasses(&uses));
         }
         match action {
             ServiceAction::Stop => all.extend(self.stop(context, &uses)?),
@@ -98,7 +92,7 @@ impl Expander<'_> {
                 None => unknown.push(word),
             }
         }
-        let (services, mut known) = crate::plan::ServiceTarget::split(
+        let (services, mut known) = ServiceTarget::split(
             &self.plan.program,
             &context.scope.module,
             leading,
@@ -182,14 +176,57 @@ impl Expander<'_> {
 
     /// What the script calls a service; its definition is written when it is first used.
     pub fn service_name(&mut self, service: &Arc<ServiceDefinition>) -> String {
-        let key = format!("service {}.{}", service.module, service.name);
-        if let Some(name) = self.functions.known(&key) {
+        if let Some(name) = self.known_service_name(service) {
             return name;
         }
         let name = self.names.take(&service.name);
-        self.functions.remember(&key, &name);
         self.services.push((service.clone(), name.clone()));
         name
+    }
+
+    /// The lines that refuse a plain unit which is a guarded service. Its node or its name may show only in the run.
+    pub fn refuse_bypasses(&self, uses: &[Use]) -> Vec<Vec<String>> {
+        let (program, mut all) = (&self.plan.program, Vec::new());
+        for one in uses {
+            for owner in unit_owners(program, &one.service) {
+                let names = match &one.instances {
+                    Instances::All => continue,
+                    Instances::Known(values) => {
+                        if !names_unit_of(program, &ServiceTarget::of(one.service.clone(), values), owner) {
+                            continue;
+                        }
+                        String::new()
+                    }
+                    Instances::One(_) | Instances::Listed(..) => self.unit_words(owner),
+                };
+                // An enclosing `losing` has named the service already.
+                let in_script = self.known_service_name(owner).unwrap_or_default();
+                all.extend(self.name_instances(one));
+                all.push(vec![format!(
+                    "refuse_bypass {} {} {} {} {}{}",
+                    one.name,
+                    single(&in_script),
+                    owner.group,
+                    single(&source_of(program, owner)),
+                    single(&owner.name),
+                    names
+                )]);
+            }
+        }
+        all
+    }
+
+    /// The names of a service's unit, each after a space.
+    pub fn unit_words(&self, service: &ServiceDefinition) -> String {
+        let names = self.plan.program.unit_names(service);
+        Vec::from_iter(names.iter().map(|it| format!(" {}", single(it)))).concat()
+    }
+
+    /// What the script calls a service, if it has used it so far.
+    pub fn known_service_name(&self, service: &ServiceDefinition) -> Option<String> {
+        let mut used = self.services.iter();
+        let (_, name) = used.find(|(it, _)| (&it.module, &it.name) == (&service.module, &service.name))?;
+        Some(name.clone())
     }
 
     /// Those of the services that the node may have, and the lines that see which it has.
@@ -287,99 +324,6 @@ impl Expander<'_> {
         inner
     }
 
-    /// The commands of a service for an action, one for each instance.
-    pub fn commands(
-        &mut self,
-        context: &CodegenContext,
-        one: &Use,
-        action: &str,
-    ) -> Result<Commands, ExpandError> {
-        let template = self.plan.program.service_command(&one.service, action).clone();
-        let mut commands = Commands {
-            before: Vec::new(),
-            words: Vec::new(),
-            around: None,
-        };
-        match &one.instances {
-            Instances::Known(values) if values.len() > 1 => {
-                for value in values {
-                    let alone = Use {
-                        instances: Instances::Known(vec![value.clone()]),
-                        ..one.clone()
-                    };
-                    commands
-                        .words
-                        .push(self.acting_word(context, &alone, &template, action)?);
-                }
-            }
-            Instances::Listed(..) => {
-                let word = self.acting_word(context, one, &template, action)?;
-                let inside = word.trim_matches('"');
-                let cut = inside
-                    .replace("${instance:+ $instance}", " \u{0}")
-                    .replace("$instance", "\u{0}");
-                let (before, after) = cut.split_once('\u{0}').unwrap_or((&cut, ""));
-                commands.around = Some((format!("\"{before}\""), format!("\"{after}\"")));
-                commands
-                    .words
-                    .push(word.replace("${instance:+ $instance}", " $instance"));
-            }
-            _ => commands
-                .words
-                .push(self.acting_word(context, one, &template, action)?),
-        }
-        Ok(commands)
-    }
-
-    fn acting_word(
-        &mut self,
-        context: &CodegenContext,
-        one: &Use,
-        template: &Template,
-        action: &str,
-    ) -> Result<String, ExpandError> {
-        let inner = self.service_here(context, one, action);
-        Ok(self.template_command(&inner, template)?.text)
-    }
-
-    /// Lines that ask a service's own status, and do something with the answer.
-    pub fn about_state(
-        &mut self,
-        context: &CodegenContext,
-        one: &Use,
-        function: &str,
-    ) -> Result<Vec<String>, ExpandError> {
-        self.call_with_commands(context, one, function, "status")
-    }
-
-    /// Lines that call a function with a service and its commands for an action.
-    pub fn call_with_commands(
-        &mut self,
-        context: &CodegenContext,
-        one: &Use,
-        function: &str,
-        action: &str,
-    ) -> Result<Vec<String>, ExpandError> {
-        let commands = self.commands(context, one, action)?;
-        let mut all = commands.before;
-        all.extend(self.name_instances(one));
-        match commands.around {
-            None => all.push(vec![format!(
-                "{function} {} {}",
-                one.name,
-                commands.words.join(" ")
-            )]),
-            Some((before, after)) => {
-                all.push(vec![format!("commands_for {before} {after}")]);
-                all.push(vec![format!(
-                    "with_commands {function} {} \"$commands\"",
-                    one.name
-                )]);
-            }
-        }
-        Ok(all_of(all))
-    }
-
     /// Says which instances a statement means.
     pub fn name_instances(&self, one: &Use) -> Vec<Vec<String>> {
         if !self.names_instances {
@@ -436,36 +380,6 @@ impl Expander<'_> {
             .questions
             .add("put_value", &format!("instances {}", one.name), &code);
         Ok(vec![vec![format!("assign {name} {question}")]])
-    }
-
-    /// The line, or the loop, that carries out a service's command.
-    fn act(&mut self, context: &CodegenContext, one: &Use, action: &str) -> Result<Vec<String>, ExpandError> {
-        let commands = self.commands(context, one, action)?;
-        let lines: Vec<String> = commands
-            .words
-            .iter()
-            .map(|word| self.command_line(context, word))
-            .collect();
-        if commands.around.is_none() {
-            let several = lines.len() > 1;
-            let lines = lines.into_iter().map(|line| match several {
-                true => vec![format!("acting_for={}", one.name), line],
-                false => vec![line],
-            });
-            let mut all = Vec::new();
-            for lines in lines {
-                all.extend(lines.into_iter().map(|line| vec![line]));
-            }
-            return Ok(all_of(all));
-        }
-        let mut turn = vec![format!("acting_for={}", one.name)];
-        turn.extend(lines);
-        turn.push("is_well || break".to_owned());
-        let mut all = vec!["instances_left=$instances".to_owned()];
-        all.extend(block("while next_instance; do", turn, "done"));
-        all.push("instance=$instances_named".to_owned());
-        all.push("is_well".to_owned());
-        Ok(block("{", all, "}"))
     }
 
     /// Stops services: all their guards first, then the stops; none stops if one refuses.

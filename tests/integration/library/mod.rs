@@ -7,6 +7,7 @@ mod limit;
 mod own_services;
 mod packages;
 mod patch_night;
+mod plain_units;
 mod private_names;
 mod storage_layout;
 mod transfers;

@@ -32,6 +32,51 @@ only_in() {
     esac
 }
 
+# Refuses a plain unit that is a guarded service, unless an outage or a `losing` of that service encloses it. Arguments:
+# the plain service; then the guarded one, its group, its source, and its name in a runbook. For measured instances,
+# the names of its unit follow.
+refuse_bypass() {
+    is_due "$1" || return 0
+    acting_for=''
+    [ -z "$outage" ] || return 0
+    case " $losing " in *" $2@$node "*) return 0 ;; esac
+    group_of "$3"
+    case " $nodes " in *" $node "*) ;; *) return 0 ;; esac
+    about_service "$1"
+    bypass_reason="@bypasses_guards($name $instance, $4, $5)"
+    shift 5
+    is_bypass=yes
+    for guarded_unit in "$@"; do
+        if names_unit "$instance"; then is_bypass=yes && break; else is_bypass=''; fi
+    done
+    [ -z "$is_bypass" ] || refuse installation "$bypass_reason"
+}
+
+# Skips a service unless a word of a command names its unit. Arguments: the service, the command, and the unit's names.
+only_if_named() {
+    named_service=$1
+    command_words=$(printf '%s\n' "$2" | LC_ALL=C tr -cs ']A-Za-z0-9_.@:*?[-' '\n' | sed -n "/[A-Za-z0-9]/s/.*/'&'/p" | tr '\n' ' ')
+    shift 2
+    for guarded_unit in "$@"; do
+        if names_unit "$command_words"; then return 0; fi
+    done
+    drop_service "$named_service"
+}
+
+# Whether one of the quoted words in a text may mean $guarded_unit. Of two patterns, only the starts are compared.
+names_unit() {
+    eval "set -- $1"
+    for plain_unit in "$@"; do
+        plain_unit=${plain_unit%.service} other_unit=${guarded_unit%.service}
+        case $plain_unit/$other_unit in
+        *[*?[]*/*[*?[]*) plain_unit="${plain_unit%%[*?[]*}*" other_unit="${other_unit%%[*?[]*}*" ;;
+        esac
+        # Either may be a pattern.
+        eval "case \$plain_unit in \$other_unit) return 0 ;; esac; case \$other_unit in \$plain_unit) return 0 ;; esac"
+    done
+    return 1
+}
+
 # Skips an optional service that is not installed. Its test returns 0 for installed, 1 for absent.
 if_installed() {
     is_due "$1" || return 0
@@ -1088,6 +1133,11 @@ list_instances() {
     instances_named=$(printf '%s' "$instances" | tr '\n' ' ')
     instances_named=${instances_named% }
     instance=$instances_named
+}
+
+# Gives the awk program the current instance, which is a quoted word.
+bind_instance() {
+    eval "bind instance t$instance"
 }
 
 # Sets $instance to the next instance. Fails if none is left.

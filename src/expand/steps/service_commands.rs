@@ -1,13 +1,114 @@
-//! Service statements in their short form: one line for each command, the rest in `runtime/shell/service_steps.sh`.
+//! The commands of services. The short form of a statement has one line for each, and the rest in
+//! `runtime/shell/service_steps.sh`.
 
-use super::lines::{all_of, function};
+use super::lines::{all_of, block, function};
 use super::service::{Instances, Use, names_of};
 use crate::expand::ExpandError;
 use crate::expand::codegen_context::{CodegenContext, Target};
 use crate::expand::expander::Expander;
 use crate::syntax::ServiceAction;
+use crate::value::Value;
+
+/// The commands of a service for one action.
+#[derive(Default)]
+pub(crate) struct Commands {
+    /// The lines that find the values in them. For listed instances, they run for each one.
+    pub before: Vec<Vec<String>>,
+    /// One word for each command; for listed instances, one word for all.
+    pub words: Vec<String>,
+}
 
 impl Expander<'_> {
+    /// The commands of a service for an action, one for each instance.
+    pub fn commands(
+        &mut self,
+        context: &CodegenContext,
+        one: &Use,
+        action: &str,
+    ) -> Result<Commands, ExpandError> {
+        let template = self.plan.program.service_command(&one.service, action).clone();
+        let alone = |value: &Value| Use {
+            instances: Instances::Known(vec![value.clone()]),
+            ..one.clone()
+        };
+        let uses = match &one.instances {
+            Instances::Known(values) if values.len() > 1 => values.iter().map(alone).collect(),
+            _ => vec![one.clone()],
+        };
+        let mut commands = Commands::default();
+        for each in &uses {
+            let word = self.service_template(context, each, &template, action)?;
+            commands.before.extend(word.before);
+            commands.words.push(word.text);
+        }
+        if let Instances::Listed(..) = one.instances {
+            commands.words[0] = commands.words[0].replace("${instance:+ $instance}", " $instance");
+            if !commands.before.is_empty() {
+                commands.before.insert(0, vec!["bind_instance".to_owned()]);
+            }
+        }
+        Ok(commands)
+    }
+
+    /// Lines that ask a service's own status, and do something with the answer.
+    pub fn about_state(
+        &mut self,
+        context: &CodegenContext,
+        one: &Use,
+        function: &str,
+    ) -> Result<Vec<String>, ExpandError> {
+        self.call_with_commands(context, one, function, "status")
+    }
+
+    /// Lines that call a function with a service and its commands for an action.
+    pub fn call_with_commands(
+        &mut self,
+        context: &CodegenContext,
+        one: &Use,
+        function: &str,
+        action: &str,
+    ) -> Result<Vec<String>, ExpandError> {
+        let Commands { mut before, words } = self.commands(context, one, action)?;
+        let (named, words) = (self.name_instances(one), words.join(" "));
+        if !matches!(one.instances, Instances::Listed(..)) {
+            let call = vec![format!("{function} {} {words}", one.name)];
+            return Ok(all_of([before, named, vec![call]].concat()));
+        }
+        let collect = match words.trim_matches('"').split("$instance").collect::<Vec<_>>()[..] {
+            [start, end] if before.is_empty() => vec![vec![format!("commands_for \"{start}\" \"{end}\"")]],
+            _ => {
+                before.push(vec![format!("commands=$commands{words}$newline")]);
+                vec![vec!["commands=''".to_owned()], for_each_instance(all_of(before))]
+            }
+        };
+        let call = vec![format!("with_commands {function} {} \"$commands\"", one.name)];
+        Ok(all_of([named, collect, vec![call]].concat()))
+    }
+
+    /// The line, or the loop, that carries out a service's command.
+    pub(super) fn act(
+        &mut self,
+        context: &CodegenContext,
+        one: &Use,
+        action: &str,
+    ) -> Result<Vec<String>, ExpandError> {
+        let Commands {
+            before: mut all,
+            words,
+        } = self.commands(context, one, action)?;
+        let is_listed = matches!(one.instances, Instances::Listed(..));
+        for word in &words {
+            if is_listed || words.len() > 1 {
+                all.push(vec![format!("acting_for={}", one.name)]);
+            }
+            all.push(vec![self.command_line(context, word)]);
+        }
+        Ok(match is_listed {
+            true => for_each_instance(all_of(all)),
+            false => all_of(all),
+        })
+    }
+
     /// The short form of `stop`, `start` or `restart`. There is none if the statement names instances, or if a
     /// command needs a value that only the run knows.
     pub fn service_lines(
@@ -113,4 +214,12 @@ impl Expander<'_> {
             ),
         ]
     }
+}
+
+fn for_each_instance(mut turn: Vec<String>) -> Vec<String> {
+    turn.push("is_well || break".to_owned());
+    let mut all = vec!["instances_left=$instances".to_owned()];
+    all.extend(block("while next_instance; do", turn, "done"));
+    all.extend(["instance=$instances_named", "is_well"].map(str::to_owned));
+    block("{", all, "}")
 }
