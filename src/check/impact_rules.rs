@@ -207,10 +207,11 @@ impl Checker<'_, '_> {
                     bypasses: &declared.bypasses,
                     takes_out: call.wants_take_out(),
                 };
-                self.learned
-                    .opacity
-                    .insert(at, Some(opacity(&reading, &declared.settings.programs)));
-                if may_disturb_host(&reading, &declared.settings.programs) {
+                // A value that looks harmless here may be only the default of a parameter.
+                let (open, clients) = (read_command(&text.without_values()), &declared.settings.programs);
+                let worst = opacity(&reading, clients).max(opacity(&open, clients));
+                self.learned.opacity.insert(at, Some(worst));
+                if may_disturb_host(&reading, clients) || may_disturb_host(&open, clients) {
                     self.learned.disturbing.insert(at);
                 }
                 known.impact = Arc::new(rules.impact(&reading, &input));

@@ -44,6 +44,7 @@ pub fn expand_plan_to_files(
     options: &Expansion,
 ) -> Result<[ScriptFile; 3], ExpandError> {
     check_lock(plan, options)?;
+    let plan = plan.for_script();
     let plan = &*plan.under_limit(options.limit.as_ref());
     let mut expander = Expander::new(plan, sources, options);
     let parts = expander.write_parts()?;

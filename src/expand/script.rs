@@ -27,6 +27,7 @@ use crate::syntax::ServiceAction;
 /// [`ExpandError`] for what a script cannot express.
 pub fn expand_plan(plan: &Plan, sources: &SourceMap, options: &Expansion) -> Result<String, ExpandError> {
     check_lock(plan, options)?;
+    let plan = plan.for_script();
     let plan = &*plan.under_limit(options.limit.as_ref());
     let mut expander = Expander::new(plan, sources, options);
     let parts = expander.write_parts()?;

@@ -1,3 +1,4 @@
+use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -246,18 +247,26 @@ pub(super) struct Builder<'a> {
 impl Plan {
     /// The same plan for a person to type. It is never run.
     pub(crate) fn by_hand(&self) -> Plan {
-        match lay_out(
-            self.program.clone(),
-            self.inventory.clone(),
-            self.arguments.clone(),
-            true,
-        ) {
-            Ok(plan) => Plan {
-                is_folder: self.is_folder,
-                ..plan
-            },
-            // A `by-hand-` verb calls the verb that it stands for.
-            Err(_) => self.clone(),
+        // It fails if a `by-hand-` verb calls the verb that it stands for.
+        self.laid_out_again(self.program.clone(), true)
+    }
+
+    /// The same plan for a script, which must watch whatever command its caller passes.
+    pub(crate) fn for_script(&self) -> Cow<'_, Plan> {
+        match self.program.with_unknown_commands() {
+            Some(program) => Cow::Owned(self.laid_out_again(Arc::new(program), false)),
+            None => Cow::Borrowed(self),
+        }
+    }
+
+    /// Keeps its steps if the new ones cannot be laid out.
+    fn laid_out_again(&self, program: Arc<Program>, is_by_hand: bool) -> Plan {
+        let (inventory, arguments) = (self.inventory.clone(), self.arguments.clone());
+        let plan = lay_out(program.clone(), inventory, arguments, is_by_hand);
+        Plan {
+            program,
+            is_folder: self.is_folder,
+            ..plan.unwrap_or_else(|_| self.clone())
         }
     }
 

@@ -103,7 +103,8 @@ pub(super) fn surely_looks(words: &[&str]) -> bool {
         return false;
     };
     let command = own_name(first);
-    let Some((_, valued, acts)) = rule_of(command).filter(|_| !changes_something(words, "", &[])) else {
+    let may_change = changes_something(words, "", &[]) || has_unknown_order(words);
+    let Some((_, valued, acts)) = rule_of(command).filter(|_| !may_change) else {
         return client_effect(words, "", &[]) == Some(ClientEffect::Reads);
     };
     match acts {
@@ -128,6 +129,21 @@ pub(super) fn surely_looks(words: &[&str]) -> bool {
         }
         _ => true,
     }
+}
+
+/// Whether a word that is not written out decides if the command changes something, as in `systemctl $verb app`.
+pub(super) fn has_unknown_order(words: &[&str]) -> bool {
+    let is_open = |word: &str| word.contains(is_mark) && !word.starts_with('-');
+    if !words.iter().any(|word| is_open(word)) || changes_something(words, "", &[]) {
+        return false;
+    }
+    // One order of service managers, and one of package managers.
+    ["restart", "upgrade"].into_iter().any(|order| {
+        let arguments = words[1..]
+            .iter()
+            .map(|word| if is_open(word) { order } else { word });
+        changes_something(&Vec::from_iter([words[0]].into_iter().chain(arguments)), "", &[])
+    })
 }
 
 pub(super) fn is_known(program: &str) -> bool {

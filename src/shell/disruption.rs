@@ -1,8 +1,10 @@
 //! Commands that may restart services which they do not name.
 
-use super::acting::changes_something;
+use super::acting::{changes_something, has_unknown_order};
 use super::clients::{ClientEffect, client_effect};
-use super::{ClientRule, Reading, Simple, WrappedCommand, behind, is_harmless, managed, operands, own_name};
+use super::{
+    ClientRule, Reading, Simple, WrappedCommand, behind, is_harmless, is_mark, managed, operands, own_name,
+};
 
 /// What a command may restart, or cut off for a moment.
 #[derive(Debug, PartialEq, Eq)]
@@ -45,11 +47,21 @@ pub(crate) fn may_disturb_host(reading: &Reading, clients: &[ClientRule]) -> boo
         // Nothing tells what a signal or a reload does to a unit.
         let is_signal = |word: &str| ["kill", "reload", "force-reload", "isolate"].contains(&word);
         !words.any(|it| selects_other_manager(it) || is_signal(it))
+            && !hides_action(command)
             && programs
                 .map(|it| own_name(it))
                 .any(|it| ["systemctl", "service"].contains(&it))
     };
     opacity_of(reading.commands.iter().filter(|it| !manages_units(it)), clients) != Opacity::Plain
+}
+
+/// Whether a command's program, or the order to it, is not written out.
+pub(crate) fn hides_action(command: &Simple) -> bool {
+    let mut hides = false;
+    command.each_way(|words| {
+        hides |= words.first().is_some_and(|it| own_name(it).contains(is_mark)) || has_unknown_order(words);
+    });
+    hides
 }
 
 /// Whether an option of `systemctl` turns it to the manager of a user or a container.

@@ -74,7 +74,7 @@ pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, changes_through_client, names_client};
 pub(crate) use closed_pipes::may_cut_off_change;
 pub(crate) use disruption::{
-    Disruption, Opacity, find_disruptions, installs, may_disturb_host, opacity, upgrades,
+    Disruption, Opacity, find_disruptions, hides_action, installs, may_disturb_host, opacity, upgrades,
 };
 pub(crate) use documents::has_open_document;
 pub(crate) use echo::{echoes_data, has_doubtful_echo, has_escape};

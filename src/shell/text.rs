@@ -92,7 +92,7 @@ impl CommandText {
     }
 
     /// The same text with nothing known of its values, so that a reading keeps their marks.
-    pub(super) fn without_values(&self) -> CommandText {
+    pub(crate) fn without_values(&self) -> CommandText {
         CommandText {
             values: Vec::new(),
             ..self.clone()

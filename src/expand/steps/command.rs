@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::lines::{all_of, block, comment, single};
 use super::step::Lines;
-use crate::check::{Impact, ServiceDefinition};
+use crate::check::{Effect, Impact, ServiceDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::expand::ExpandError;
@@ -15,7 +15,7 @@ use crate::expand::guards::encode::awk_string;
 use crate::library::may_leave_daemon;
 use crate::messages;
 use crate::plan::{Step, describe_test};
-use crate::shell::find_power_command;
+use crate::shell::{CommandText, find_power_command, hides_action, read_command};
 use crate::syntax::{CommandCall, Expression, Quoting, Template, TemplatePart, Variable, find_all};
 use crate::value::{ProgramCode, Type, Value};
 
@@ -56,7 +56,7 @@ impl Expander<'_> {
             command = self.mark_word(&context.scope.module, template, command);
         }
         let (mut before, mut impact) = (command.before.clone(), self.impact_of(context, call));
-        let possible = self.add_possible_effects(context, call, &mut impact);
+        let possible = self.add_possible_effects(context, (step, call), &mut impact);
         let power = find_power_command(command.text.trim_matches(['"', '\'']))
             .or_else(|| find_power_command(&self.marked_text(context, &call.command).0));
         if let Some(power) = power.filter(|_| call.acts && !matches!(context.target, Target::Local)) {
@@ -110,12 +110,12 @@ impl Expander<'_> {
         Ok(lines)
     }
 
-    /// Adds what a command does to a guarded service if its measured values name that service's unit, as in
-    /// `systemctl restart $found`. Returns those services.
+    /// Adds what a command may do to a guarded service by values that only the script learns, as in
+    /// `systemctl restart $found` or `systemctl $verb app`. Returns those services.
     fn add_possible_effects(
         &self,
         context: &CodegenContext,
-        call: &CommandCall,
+        (step, call): (&Step, &CommandCall),
         impact: &mut Impact,
     ) -> Vec<Arc<ServiceDefinition>> {
         let program = &self.plan.program;
@@ -130,13 +130,17 @@ impl Expander<'_> {
         if !text.contains(UNKNOWN) {
             return possible;
         }
+        let reading = read_command(&CommandText::given(&text, 0));
+        // A hook runs inside the guards already.
+        let is_hook = step.id.0 >= self.plan.step_count;
+        let hidden = (!is_hook && reading.commands.iter().any(hides_action)).then_some(Effect::Unsure);
         for service in program.guarded_services() {
             let names = program.unit_names(service);
             let Some(unit) = names.first().filter(|_| impact.effect(service).is_none()) else {
                 continue;
             };
             let named = program.impact_of_text(call, &text.replace(UNKNOWN, unit));
-            if let Some(effect) = named.effect(service) {
+            if let Some(effect) = named.effect(service).or(hidden) {
                 impact.add(service, effect);
                 possible.push(service.clone());
             }
@@ -239,7 +243,7 @@ impl Expander<'_> {
             line.map(|it| it.as_str().to_owned())
         };
         let (None, Expression::Text(template)) = (known(command), &command.node) else {
-            return (known(command).unwrap_or_default(), Vec::new());
+            return (known(command).unwrap_or_else(|| UNKNOWN.to_owned()), Vec::new());
         };
         let (mut text, mut variables) = (String::new(), Vec::new());
         for part in &template.parts {

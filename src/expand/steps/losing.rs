@@ -168,6 +168,9 @@ impl Expander<'_> {
         for one in unsure {
             let units = self.unit_words(&one.service);
             all.push(vec![format!("only_if_named {} {}{units}", one.name, text.text)]);
+            if impact.effect(&one.service) == Some(Effect::Unsure) {
+                all.push(vec![format!("only_if_stopping {} {}", one.name, text.text)]);
+            }
         }
         let effect = |one: &Use| impact.effect(&one.service).unwrap_or(Effect::Interrupt);
         for one in &affected {

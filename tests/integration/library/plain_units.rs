@@ -31,9 +31,14 @@ const SYSTEMCTL: &str = "#!/bin/sh\ncase $1 in stop | restart) echo \"$*\" >>\"$
 
 /// Expects an exit code and these changes, from a run and from its script.
 fn expect(steps: &str, is_allowed: bool, code: i32, changes: &str) {
+    expect_with("", steps, is_allowed, code, changes);
+}
+
+/// The same, with a parameter's `name=value` that the script gets only when it starts.
+fn expect_with(argument: &str, steps: &str, is_allowed: bool, code: i32, changes: &str) {
     for way in [
-        "\"$0\" run work --yes",
-        "\"$0\" expand work >work.sh && sh work.sh",
+        "\"$0\" run work --yes ${1:+--set \"$1\"}",
+        "\"$0\" expand work >work.sh && sh work.sh ${1:+\"$1\"}",
     ] {
         let folder = tempfile::tempdir().expect("there is a temporary folder");
         let at = |name: &str| folder.path().join(name);
@@ -49,7 +54,7 @@ fn expect(steps: &str, is_allowed: bool, code: i32, changes: &str) {
         write("log", "");
         fs::set_permissions(at("systemctl"), fs::Permissions::from_mode(0o755)).expect("it is ours");
         let output = Command::new("sh")
-            .args(["-c", &format!("PATH=$PWD:$PATH; {way}"), PROGRAM])
+            .args(["-c", &format!("PATH=$PWD:$PATH; {way}"), PROGRAM, argument])
             .current_dir(folder.path())
             .env("QUORATE_JOURNAL", at("journal"))
             .stdin(Stdio::null())
@@ -105,6 +110,32 @@ fn measured_name_in_a_command_meets_the_guards() {
     ] {
         for step in &with_each_source(&format!("run \"{command}\""), unit)[1..] {
             expect(&format!("on n1 < {step} >"), false, 4, "");
+        }
+    }
+}
+
+#[test]
+fn late_value_in_any_place_of_a_command_meets_the_guards() {
+    // The command, the type of its value, a default, and a value that restarts kvd.
+    for (command, kind, default, harmful) in [
+        ("\"systemctl $x kvd\"", "string", "status", "restart"),
+        ("\"systemctl re$x kvd\"", "string", "load", "start"),
+        ("\"$x restart kvd\"", "string", "echo", "systemctl"),
+        ("\"timeout 9 $x restart kvd\"", "string", "echo", "systemctl"),
+        ("\"systemctl restart $x\"", "string", "cron", "kvd"),
+        ("\"cd . && $x\"", "command", "echo kvd", "systemctl restart kvd"),
+        ("$x", "command", "echo kvd", "systemctl restart kvd"),
+    ] {
+        let steps = format!("param x: {kind} = \"{default}\"\non n1 < run {command} >");
+        expect_with(&format!("x={harmful}"), &steps, false, 4, "");
+        expect_with(&format!("x={harmful}"), &steps, true, 0, "restart kvd");
+        // A script cannot tell `echo restart kvd` from a restart.
+        if !command.contains("restart") {
+            expect(&steps, false, 0, "");
+        }
+        if kind == "string" {
+            let steps = format!("on n1 < let x = probe \"echo {harmful}\"; run {command} >");
+            expect(&steps, false, 4, "");
         }
     }
 }

@@ -63,6 +63,14 @@ only_if_named() {
     drop_service "$named_service"
 }
 
+# Skips a service unless a command, whose action the runbook does not show, says that it takes something down.
+only_if_stopping() {
+    case $2 in
+    *restart* | *stop* | *kill*) ;;
+    *) drop_service "$1" ;;
+    esac
+}
+
 # Whether one of the quoted words in a text may mean $guarded_unit. Of two patterns, only the starts are compared.
 names_unit() {
     eval "set -- $1"
