@@ -302,8 +302,9 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
     """The command that a summary offers, with the answers that it asks for. The operator overrides nothing."""
     summary = one_line(command.summary)
     offered = re.findall(r"quorate resume (\d{8}-\S+?)(?=[\s`]|$)", summary)
-    # A command that was killed at once has left no run.
-    has_no_run = command.words == ["quorate", "resume"] and command.process.returncode == WRONG_USAGE
+    # A command that was killed at once has left no run. A resume that has found one names it.
+    was_refused = command.words == ["quorate", "resume"] and command.process.returncode == WRONG_USAGE
+    has_no_run = was_refused and not re.search(r"\d{8}-\d{6}-", summary)
     if repeats or has_no_run or "start a new run" in summary:
         words = first
     elif offered:
