@@ -31,8 +31,6 @@ mod driver;
 #[doc(hidden)]
 pub mod evaluate;
 #[doc(hidden)]
-pub mod expand;
-#[doc(hidden)]
 pub mod guard;
 #[doc(hidden)]
 pub mod inventory;
@@ -46,8 +44,7 @@ mod listing;
 pub mod lock;
 #[doc(hidden)]
 pub mod lsp;
-#[doc(hidden)]
-pub mod messages;
+mod messages;
 #[doc(hidden)]
 pub mod plan;
 mod preview;

@@ -13,7 +13,6 @@ use super::misleading_shell::SHELL_PATTERN;
 use super::misleading_shell::misread_command;
 use super::program::{ParameterDefinition, Program};
 use super::several_words::misread_words;
-use super::value_flow::Use;
 use crate::diagnostic::{Problems, Span};
 use crate::inventory::Inventory;
 use crate::shell::{
@@ -136,46 +135,6 @@ impl Program {
                 problems.push(UnquotableParameter { why, at: *at });
             }
         }
-    }
-
-    /// The shell patterns of the values that `report_given_value` would warn of, for a script that gets them later.
-    pub(crate) fn doubtful_values(&self, parameter: &str) -> Vec<&'static str> {
-        let mut uses = self
-            .path_parameters
-            .iter()
-            .filter(|(name, ..)| name == parameter)
-            .peekable();
-        let mut patterns = Vec::new();
-        if uses.peek().is_some() {
-            patterns.push("\\~/* | \\~[a-z]*/* | \\$HOME/*");
-        }
-        if uses.any(|(.., needs_text)| *needs_text) {
-            patterns.push("'' | \\~");
-        }
-        if self.file_parameters.iter().any(|(name, _)| name == parameter) {
-            patterns.push(r"*[*?]* | *\[[0-9A-Za-z]*\]* | *\{*,*\}* | *\{*..*\}* | /*\ /* | *.[a-z]*\ *.[a-z]* | [a-z]*[0-9]\ [a-z]*[0-9]");
-        }
-        for (_, place, _) in self.traced_parameters.iter().filter(|it| it.0 == parameter) {
-            match place {
-                Use::Pattern => patterns.push(r"*[A-Za-z][A-Za-z]\\\|[A-Za-z][A-Za-z]*"),
-                Use::Separator => patterns.push(r"\\n | \\t"),
-                Use::OutputFile => patterns.push("*[!/]"),
-                _ => {}
-            }
-        }
-        // A sample stands for each kind of text.
-        for (sample, pattern) in [
-            ("", "''"),
-            ("-a -b", r"-*\ -*"),
-            ("A=1 B=2", r"*=*\ *=*"),
-            ("a b", r"*\ *"),
-        ] {
-            let mut places = self.word_parameters.iter().filter(|(name, ..)| name == parameter);
-            if places.any(|(.., place)| misread_words(parameter, sample, place).is_some()) {
-                patterns.push(pattern);
-            }
-        }
-        patterns
     }
 
     /// Warns of a given value that its place misreads, and of a list whose items seem to have spaces.

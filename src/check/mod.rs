@@ -112,7 +112,7 @@ pub use program::{
 pub use reading::{NamedValue, Reading, Reference};
 #[doc(hidden)]
 pub(crate) use scope::{KnownValue, KnownValues};
-pub(crate) use settings::{Setting, UnitDefinition, is_setting_statement};
+pub(crate) use settings::{UnitDefinition, is_setting_statement};
 pub use uses::{Use, find_uses};
 
 use std::sync::Arc;

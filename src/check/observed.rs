@@ -124,24 +124,6 @@ impl Program {
         known.or(given) != Some(Opacity::Plain)
     }
 
-    /// The program for a script, whose caller may replace a command that is a parameter. `None` if it has no such command.
-    pub(crate) fn with_unknown_commands(&self) -> Option<Program> {
-        let open = self.opacity.iter().filter(|(_, known)| known.is_none());
-        let open = Vec::from_iter(
-            open.map(|(at, _)| *at)
-                .filter(|it| self.commands.contains_key(it)),
-        );
-        if open.is_empty() {
-            return None;
-        }
-        let mut program = self.clone();
-        for at in open {
-            program.opacity.insert(at, Some(Opacity::Unknown));
-            program.disturbing.insert(at);
-        }
-        Some(program)
-    }
-
     /// Whether a command that is a parameter takes its host down, or restarts what no module knows. `check` cannot pace it.
     pub(crate) fn given_disruption(
         &self,

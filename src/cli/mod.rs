@@ -14,6 +14,7 @@ mod diff;
 mod doc;
 mod exit;
 mod expand;
+mod expanded;
 mod format;
 mod history;
 mod init;
@@ -139,6 +140,7 @@ fn carry_out_command(command: &Command, color: Color) -> Result<Exit, Stop> {
         Command::Show(flags) => show::show_run(flags, color),
         Command::Watch(flags) => watch::watch_run(flags, color),
         Command::Expand(flags) => expand::expand_script(flags, color),
+        Command::RunExpanded(flags) => expanded::run_expanded(flags, color),
         Command::Rehearse(flags) => rehearse::rehearse_script(flags, color),
         Command::Lsp(flags) => lsp::serve_editor(flags),
         Command::Fmt(flags) => format::format_files(flags, color),

@@ -65,7 +65,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let answers = Answers {
         yes: flags.yes,
         named,
-        simulated: false,
+        ..Answers::default()
     };
     let mut left_out = NodeSet::default();
     for hosts in &flags.skip {
@@ -322,7 +322,7 @@ fn mark_steps(interrupted: Interrupted, marks: &[StepMark], again: &str) -> Resu
 /// Reads, checks and lays out as the run did.
 fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Result<PreparedPlan, Stop> {
     let opening = interrupted.opening();
-    if !interrupted.has_file() && opening.script != "-" {
+    if !interrupted.has_file() && opening.script != "-" && !opening.is_expanded {
         say(&format!(
             "note: {} was not found; using the copy in the journal\n",
             opening.script

@@ -18,11 +18,25 @@ use crate::transport::{Answers, Question, QuestionKind, StepPath};
 
 /// Carries a runbook out.
 pub(super) fn run_script(flags: &RunFlags, color: Color) -> Result<Exit, Stop> {
-    check_ssh_config(flags.ssh.ssh_config.as_deref())?;
     // A run never falls back to the simulated cluster.
     let choice = flags.runbook.cluster.choice_or(InventoryChoice::Found);
     let opened = Project::open(&flags.runbook.file, &choice)?;
+    run_opened(flags, opened, Answers::default(), color)
+}
+
+/// The same for a runbook that was opened. `fallback` answers the questions that `--answer` leaves open.
+pub(super) fn run_opened(
+    flags: &RunFlags,
+    opened: (Project, Problems),
+    fallback: Answers,
+    color: Color,
+) -> Result<Exit, Stop> {
+    check_ssh_config(flags.ssh.ssh_config.as_deref())?;
     let mut ready = prepare_opened(flags, opened, error_style(color))?;
+    for (name, answer) in fallback.named {
+        ready.answers.named.entry(name).or_insert(answer);
+    }
+    ready.answers.program = fallback.program;
     ready.options.asks_on_failure = ready.journaled.is_some() && asks_on_failure(flags.yes, &flags.report);
     let report_options = ReportOptions {
         window: flags.window.clone(),
@@ -61,6 +75,7 @@ pub(super) fn prepare_opened(
         yes: flags.yes,
         named,
         simulated: project.is_simulated(),
+        program: None,
     };
     let changes_cluster = !project.is_simulated() && !flags.dry_run;
     if prepared.has_risks && changes_cluster && asks_on_failure(flags.yes, &flags.report) {

@@ -63,16 +63,6 @@ pub(crate) fn is_harmful(letter: char) -> bool {
         || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// A harmful character as a shell makes it between double quotes, in letters that are not.
-pub(crate) fn spell_for_shell(letter: char) -> String {
-    let bytes: String = letter
-        .to_string()
-        .bytes()
-        .map(|byte| format!("\\{byte:03o}"))
-        .collect();
-    format!("$(printf '{bytes}')")
-}
-
 /// Makes text from a host harmless for a terminal.
 ///
 /// Line ends and tabs stay; every other control character, and the signs that turn the

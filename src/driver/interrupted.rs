@@ -309,6 +309,10 @@ impl Interrupted {
         let script = PathBuf::from(&opening.script);
         let choice = InventoryChoice::File(file);
         let mut project = Project::for_run(&choice, self.revision())?;
+        if opening.is_expanded {
+            project.texts.resumed.clone_from(&self.texts);
+            return project.with_embedded(&self.texts);
+        }
         if !self.has_file() || self.shipped_runbook().is_some() {
             return project.with_journaled(&self.texts, &script);
         }

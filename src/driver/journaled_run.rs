@@ -131,7 +131,11 @@ impl Project {
             given.parameters.iter().partition(|(name, _)| is_secret(name));
         let opening = Opening {
             title,
-            script: place_of_runbook(script),
+            script: match self.texts.is_embedded {
+                true => script.display().to_string(),
+                false => place_of_runbook(script),
+            },
+            is_expanded: self.texts.is_embedded,
             texts: self.texts(),
             given: plain
                 .into_iter()

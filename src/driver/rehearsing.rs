@@ -2,16 +2,14 @@ use std::sync::Arc;
 
 use super::ConnectionOptions;
 use crate::inventory::NodeSet;
-use crate::journal::{Event, RunFailure, RunFailureKind};
-use crate::listing::{ListingRequest, write_listing};
 use crate::plan::Plan;
 use crate::project::options::not_simulated;
 use crate::project::{Project, ProjectError};
 use crate::rehearsal::{
     Coverage, Effort, Finding, Progressing, Rehearsal, Scene, Schedule, rehearse_plan, replay_schedule,
 };
-use crate::run::{Override, RunEnvironment, RunOptions, run_in, survey};
-use crate::simulator::{PassedOver, Shape, Sight, SimulatedCluster};
+use crate::run::{Override, RunOptions, survey};
+use crate::simulator::{Shape, Sight};
 use crate::transport::{Answers, Io, SystemClock, Terminal};
 
 /// Begins each line that tells what could not be seen.
@@ -112,22 +110,6 @@ impl Project {
         Ok(write_seen(&inventory.name, &shape, &sight))
     }
 
-    /// What a person would type. `cluster` is the simulated one of a session, as its earlier lines have left it.
-    pub(crate) fn list_commands(
-        &self,
-        request: ListingRequest<'_>,
-        cluster: Option<&SimulatedCluster>,
-    ) -> Result<Result<String, RunFailure>, ProjectError> {
-        let cluster = match cluster {
-            Some(cluster) => cluster.fork(),
-            None => SimulatedCluster::new(self.shape_to_rehearse()?),
-        };
-        Ok(match find_refusal(&request, &cluster) {
-            Some(refusal) => Err(refusal),
-            None => Ok(write_listing(&request)),
-        })
-    }
-
     fn scene<'s>(&'s self, plan: &'s Plan, wishes: &'s RehearsalOptions, shape: &'s Shape) -> Scene<'s> {
         Scene {
             plan,
@@ -144,35 +126,6 @@ impl Project {
             None => Shape::of_inventory(self.inventory()).map_err(not_simulated),
         }
     }
-}
-
-/// Why a guard would refuse what is to be listed, unless the simulation has had to assume something on the way.
-fn find_refusal(request: &ListingRequest<'_>, cluster: &SimulatedCluster) -> Option<RunFailure> {
-    let (plan, environment) = (&for_simulated_hosts(request.plan), RunEnvironment::default());
-    cluster.learn(&plan.program, &plan.inventory);
-    cluster.drop_password();
-    cluster.serve(&environment.simulation);
-    let answers = Answers {
-        yes: true,
-        simulated: true,
-        ..Answers::default()
-    };
-    let io = Io {
-        transport: &cluster.transport(),
-        clock: &cluster.clock(),
-        person: &cluster.person(Box::new(answers)),
-    };
-    let (session, mut events) = (request.session.cloned(), Vec::<Event>::new());
-    let run = run_in(
-        plan,
-        io,
-        (request.options, &environment),
-        session.as_ref(),
-        &mut events,
-    );
-    let failure = cluster.block_on(run).failure?;
-    (failure.kind == RunFailureKind::Refused && cluster.passed_over() == PassedOver::default())
-        .then_some(failure)
 }
 
 /// Simulated hosts have the default installation, whatever the inventory says about the real ones.

@@ -143,14 +143,6 @@ impl Frame {
         }
     }
 
-    /// The same place with a variable whose value is not available, so that whatever uses it fails.
-    pub(crate) fn without(&self, name: &str) -> Frame {
-        Frame {
-            scope: self.scope.bind(name, None),
-            ..self.clone()
-        }
-    }
-
     /// The same place, looking at a row: its columns are names, and it is `$it`.
     #[must_use]
     pub fn looking_at(&self, row: Arc<Row>) -> Frame {

@@ -211,7 +211,7 @@ impl Context<'_> {
                 return Ok(Value::Node(node.name.clone()));
             }
             if let Some(text) = self.inventory.variable(&node.name, name) {
-                return self.inventory_value(name, text, at);
+                return Ok(Value::text(text));
             }
         }
         if self.program.names_fact(&frame.module, name, frame.row.is_some()) {
@@ -323,7 +323,7 @@ impl Context<'_> {
             );
         }
         if let Some(text) = self.inventory.variables.get(name) {
-            return self.inventory_value(name, text, at);
+            return Ok(Value::text(text.as_str()));
         }
         Err(EvaluateError::NoSuchName {
             kind: "variable".into(),
@@ -331,13 +331,6 @@ impl Context<'_> {
             at,
         }
         .into())
-    }
-
-    fn inventory_value(&self, name: &str, text: &str, at: Span) -> Result<Value, Stop> {
-        match self.inventory.withholds_secrets && self.inventory.secrets().is_secret(name, text) {
-            true => Err(unknown(name, "it is known only at run time", at)),
-            false => Ok(Value::text(text)),
-        }
     }
 
     fn field(&self, value: Value, field: &str, at: Span) -> Result<Value, Stop> {
@@ -351,7 +344,7 @@ impl Context<'_> {
                 .into()
             }),
             Value::Node(node) => match self.inventory.variable(&node, field) {
-                Some(text) => self.inventory_value(plain_name(field), text, at),
+                Some(text) => Ok(Value::text(text)),
                 None if field == "name" => Ok(Value::text(node.as_str())),
                 None => Ok(Value::unknown(messages::no_node_variable(
                     &node,

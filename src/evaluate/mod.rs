@@ -30,8 +30,6 @@ mod text_index;
 pub use crate::renamed::evaluate::*;
 pub use context::{Context, ExecutionTarget, Frame, Groups, Scope};
 pub use describe::{describe, describe_nodes, describe_quantifier};
-pub(crate) use describe::{describe_compared, describe_demand};
-pub(crate) use doubts::{compared_name, is_own_section, sorts_turns};
 pub use error::EvaluateError;
 pub use measured::{Ask, Mask, Measured, Memo, Reply, Stop};
 pub(crate) use polarity::Polarity;

@@ -1,5 +1,5 @@
 use core::net::IpAddr;
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::Duration;
 
 use super::secrets::{KnownSecrets, Marks};
@@ -42,8 +42,6 @@ pub struct Inventory {
     pub(super) layers: Layers,
     pub(super) secret_marks: Marks,
     pub(super) known_secrets: KnownSecrets,
-    /// Whether the evaluator refuses secret variables, so that nothing computed from one gets into a script.
-    pub(crate) withholds_secrets: bool,
     pub(super) groups: BTreeMap<String, NodeSet>,
     /// Every name, alias, address and unambiguous short name, with its place in `nodes`.
     index: HashMap<String, usize>,
@@ -139,7 +137,6 @@ impl Inventory {
             layers: Layers::of_nodes(&nodes),
             secret_marks: Marks::default(),
             known_secrets: KnownSecrets::default(),
-            withholds_secrets: false,
             nodes,
             groups,
             index,
@@ -170,15 +167,6 @@ impl Inventory {
 
     pub(crate) fn excluded(&self) -> &NodeSet {
         &self.excluded
-    }
-
-    /// The same inventory without some groups.
-    pub(crate) fn without_groups(&self, left_out: &BTreeSet<String>) -> Inventory {
-        let mut inventory = self.clone();
-        inventory
-            .groups
-            .retain(|name, _| name == ALL_NODES || !left_out.contains(name));
-        inventory
     }
 
     /// Gives a group another name, which no group has yet.
@@ -267,11 +255,6 @@ impl Inventory {
     /// The spelling and the value of a number that some node has in other digits than its file writes.
     pub(crate) fn respelled(&self, name: &str) -> Option<&(String, String)> {
         self.layers.respelled.get(&super::written_name(name))
-    }
-
-    /// The names that give such numbers as they are written.
-    pub(crate) fn written_names(&self) -> impl Iterator<Item = &str> {
-        self.layers.respelled.keys().map(String::as_str)
     }
 
     /// All variables of a node, by name, with their secrets masked.

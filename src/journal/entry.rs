@@ -101,6 +101,9 @@ pub struct Opening {
     /// Whether its plan has take-outs however a system was named. Runs of 0.3 and earlier lack it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_all_take_outs: bool,
+    /// Whether an expanded script has started it. Its `texts` then count, whatever the files say.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_expanded: bool,
     /// The hash of the opening of the run before it in this journal, so that none can be taken out.
     pub after: Option<String>,
 }

@@ -16,9 +16,6 @@ use crate::value::{Column, Row, Table, Type, Value};
 
 const NAME: &str = "columns";
 
-/// What the filters of this file do in an expanded script.
-const AWK: &str = include_str!("awk/columns.awk");
-
 pub(super) static COLUMNS: Filter = Filter {
     name: NAME,
     says: "Parses a table with a header line; columns are named after their headers, in lowercase.",
@@ -44,7 +41,6 @@ pub(super) static COLUMNS: Filter = Filter {
         (r#""" | columns or none | count"#, "0"),
     ],
     apply: Apply::Pure(read_columns),
-    shell: AWK,
 };
 
 const fn parameter(name: &'static str) -> FilterParameter {

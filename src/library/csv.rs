@@ -36,7 +36,6 @@ pub(super) static CSV: Filter = Filter {
         (r#""" | csv or none | count"#, "0"),
     ],
     apply: Apply::Pure(read_csv),
-    shell: include_str!("awk/csv.awk"),
 };
 
 /// The character between cells; `None` if the given one cannot be that.

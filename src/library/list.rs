@@ -38,9 +38,6 @@ fn one_type(given: &Type, _: &FilterArguments) -> Result<Type, String> {
     }
 }
 
-/// What the filters of this file do in an expanded script.
-const AWK: &str = include_str!("awk/list.awk");
-
 pub(super) static SORT: Filter = Filter {
     name: "sort",
     says: "Sorts rows by one or more columns; `down` sorts in descending order.",
@@ -69,7 +66,6 @@ pub(super) static SORT: Filter = Filter {
         ),
     ],
     apply: Apply::Pure(sort),
-    shell: AWK,
 };
 
 /// Tells `sort` how many keys decide the one item that will be used. A runbook cannot write it.
@@ -201,7 +197,6 @@ pub(super) static FIRST: Filter = Filter {
     gives: one_type,
     examples: &[("[3 1 2] | first", "3")],
     apply: Apply::Pure(|value, _| pick("first", value, |values| values.first(), |rows| rows.first())),
-    shell: AWK,
 };
 
 pub(super) static LAST: Filter = Filter {
@@ -211,7 +206,6 @@ pub(super) static LAST: Filter = Filter {
     gives: one_type,
     examples: &[("[3 1 2] | last", "2")],
     apply: Apply::Pure(|value, _| pick("last", value, |values| values.last(), |rows| rows.last())),
-    shell: AWK,
 };
 
 fn pick(
@@ -257,7 +251,6 @@ pub(super) static ONLY: Filter = Filter {
         },
         other => refuse("only", messages::table_or_list(), other),
     }),
-    shell: AWK,
 };
 
 fn not_one(count: usize, shown: Vec<String>) -> FilterError {
@@ -296,7 +289,6 @@ pub(super) static SAME: Filter = Filter {
         (r#""HOST V\nn1 6.0\nn2 6.0" | columns | same v"#, "6.0"),
     ],
     apply: Apply::Pure(find_common),
-    shell: AWK,
 };
 
 fn find_common(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -385,7 +377,6 @@ pub(super) static UNIQUE: Filter = Filter {
         }
         other => refuse("unique", messages::table_or_list(), other),
     }),
-    shell: AWK,
 };
 
 /// Unknown if two texts look the same only because their bytes were no UTF-8.
@@ -454,7 +445,6 @@ pub(super) static REVERSE: Filter = Filter {
         }
         other => refuse("reverse", messages::table_or_list(), other),
     }),
-    shell: AWK,
 };
 
 pub(super) static JOIN: Filter = Filter {
@@ -489,7 +479,6 @@ pub(super) static JOIN: Filter = Filter {
         };
         Ok(Value::text(texts.join(separator)))
     }),
-    shell: AWK,
 };
 
 /// Whether an item prints with spaces of its own, where the separator has none. One with spaces makes a text for people.

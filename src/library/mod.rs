@@ -44,17 +44,14 @@ pub(crate) use declared::{
 pub use error::FilterError;
 pub(crate) use error::show_line;
 pub(crate) use host::{
-    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, HOST_PROGRAM, Health, HostChanges,
-    HostState, READS_HOST, RestartedUnit, UNITS_PROGRAM, Watch,
+    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostChanges, HostState,
+    READS_HOST, RestartedUnit, Watch,
 };
-pub use json::JSON_PROGRAM;
 pub(crate) use lock::QUICK_CLAIM;
 pub(crate) use lock::{LIST_ABSENCES, absence_prefix, file_name};
 pub use lock::{LOCK_MARK, LOCK_PROGRAM, lock_file};
-pub(crate) use observer::{
-    OBSERVER_MARK, OBSERVER_PROGRAM, Observation, observe, observe_host, observer_word,
-};
-pub use pattern::{read_regex, write_extended};
+pub(crate) use observer::{OBSERVER_MARK, Observation, observe, observe_host, observer_word};
+pub use pattern::read_regex;
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub(crate) use stdlib::{RELEASES, is_private_name, modules_declaring, release_of_name};
 pub use stdlib::{is_later_module, is_later_name, stdlib, stdlib_names};
@@ -77,13 +74,6 @@ pub struct Filter {
     pub examples: &'static [(&'static str, &'static str)],
     /// What it does.
     pub apply: Apply,
-    /// What it does in an expanded script: the text of an awk function `filter_NAME` and of
-    /// those that it calls, one text for the filters of a topic; empty where the script loops
-    /// over the rows itself.
-    ///
-    /// The function takes the value, an argument for each parameter in order, empty where it is
-    /// not given, and 1 or 0 for `or none`.
-    pub shell: &'static str,
 }
 
 /// How a filter is carried out.

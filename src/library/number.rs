@@ -7,9 +7,6 @@ use super::{
 use crate::messages;
 use crate::value::{Reading, Type, Value, sort_readings, two_readings};
 
-/// What the filters of this file do in an expanded script.
-const AWK: &str = include_str!("awk/number.awk");
-
 pub(super) static COUNT: Filter = Filter {
     name: "count",
     says: "Counts rows, values or nodes.",
@@ -31,7 +28,6 @@ pub(super) static COUNT: Filter = Filter {
             other => refuse("count", messages::table_list_or_nodes(), other),
         }
     }),
-    shell: AWK,
 };
 
 /// The column to reckon with, for a table.
@@ -60,7 +56,6 @@ pub(super) static SUM: Filter = Filter {
         (r#""" | lines | sum"#, "0"),
     ],
     apply: Apply::Pure(add_up),
-    shell: AWK,
 };
 
 fn add_up(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -121,7 +116,6 @@ pub(super) static MIN: Filter = Filter {
     gives: item_type,
     examples: &[("[3 1 2] | min", "1"), ("[1h 20m] | min", "20m")],
     apply: Apply::Pure(|value, arguments| choose("min", Ordering::Less, value, arguments)),
-    shell: AWK,
 };
 
 pub(super) static MAX: Filter = Filter {
@@ -131,7 +125,6 @@ pub(super) static MAX: Filter = Filter {
     gives: item_type,
     examples: &[("[3 1 2] | max", "3"), ("[6.0.7 6.0.10] | max", "6.0.10")],
     apply: Apply::Pure(|value, arguments| choose("max", Ordering::Greater, value, arguments)),
-    shell: AWK,
 };
 
 fn choose(

@@ -8,9 +8,6 @@ use crate::messages;
 use crate::syntax::ABSENT;
 use crate::value::{Column, Row, Table, Type, Value, is_ambiguous};
 
-/// What the filters of this file do in an expanded script.
-const AWK: &str = include_str!("awk/table.awk");
-
 pub(super) static WHERE: Filter = Filter {
     name: "where",
     says: "Keeps the rows that meet a condition; if the condition could not be evaluated for some rows, the result is marked as possibly incomplete (`or more`).",
@@ -29,7 +26,6 @@ pub(super) static WHERE: Filter = Filter {
         "n2",
     )],
     apply: Apply::ByEvaluator,
-    shell: "",
 };
 
 pub(super) static EACH: Filter = Filter {
@@ -48,7 +44,6 @@ pub(super) static EACH: Filter = Filter {
     },
     examples: &[(r#"["a" "b"] | each "$it:80" | join ",""#, "a:80,b:80")],
     apply: Apply::ByEvaluator,
-    shell: "",
 };
 
 pub(super) static GET: Filter = Filter {
@@ -84,7 +79,6 @@ pub(super) static GET: Filter = Filter {
         (r#""ID HOST\n1 n1" | columns | only | get host"#, "n1"),
     ],
     apply: Apply::Pure(get_column),
-    shell: AWK,
 };
 
 fn get_column(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -177,7 +171,6 @@ pub(super) static KNOWN: Filter = Filter {
         }
         other => refuse("known", messages::table_or_list(), other),
     }),
-    shell: AWK,
 };
 
 /// Whether it has no rows and no columns, as `columns or none` gives it for an empty text;

@@ -28,9 +28,6 @@ use crate::value::{Column, Row, Table, Type, Value};
 
 const NAME: &str = "match";
 
-/// What the filters of this file do in an expanded script.
-const AWK: &str = include_str!("awk/template.awk");
-
 pub(super) static MATCH: Filter = Filter {
     name: NAME,
     says: "Finds a template such as `{up: int} of {all: int}` in the input and returns a row for each match. \
@@ -86,7 +83,6 @@ pub(super) static MATCH: Filter = Filter {
         ),
     ],
     apply: Apply::Pure(find_matches),
-    shell: AWK,
 };
 
 /// A template, ready to be searched for.

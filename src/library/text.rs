@@ -8,9 +8,6 @@ use super::{
 use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
 
-/// What the filters of this file do in an expanded script.
-const AWK: &str = include_str!("awk/text.awk");
-
 pub(super) static LINES: Filter = Filter {
     name: "lines",
     says: "Splits a string into a list of lines.",
@@ -32,7 +29,6 @@ pub(super) static LINES: Filter = Filter {
         }
         other => refuse("lines", "text", other),
     }),
-    shell: AWK,
 };
 
 pub(super) static SPLIT: Filter = Filter {
@@ -55,7 +51,6 @@ pub(super) static SPLIT: Filter = Filter {
         (r#""" | split "," | count"#, "0"),
     ],
     apply: Apply::Pure(split),
-    shell: AWK,
 };
 
 fn split(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -87,7 +82,6 @@ pub(super) static TRIM: Filter = Filter {
     },
     examples: &[(r#""  avail  \n" | trim"#, "avail"), (r#""" | trim"#, "")],
     apply: Apply::Pure(|value, _| trim(value)),
-    shell: AWK,
 };
 
 fn trim(value: Value) -> Result<Value, FilterError> {
@@ -137,7 +131,6 @@ pub(super) static SECTION: Filter = Filter {
         (r#""" | section /^ID/ or none"#, ""),
     ],
     apply: Apply::Pure(take_section),
-    shell: AWK,
 };
 
 fn take_section(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError> {
@@ -210,7 +203,6 @@ pub(super) static PAIRS: Filter = Filter {
         "up,10.0.0.1:22",
     )],
     apply: Apply::Pure(cut_pairs),
-    shell: AWK,
 };
 
 fn pair_columns() -> Vec<Column> {

@@ -31,7 +31,6 @@ pub(super) static TIMESTAMP: Filter = Filter {
         }
         _ => refuse("timestamp", messages::text_or_number(), value),
     }),
-    shell: include_str!("awk/time.awk"),
 };
 
 /// At most 11 digits: milliseconds must not pass for a time in the far future, whose age is 0s.

@@ -13,7 +13,7 @@ use crate::inventory::NodeSet;
 use crate::plan::resolve::Scope;
 use crate::plan::{ServiceTarget, Step, StepKind};
 use crate::preview::condition_comment;
-use crate::shell::{as_typed, has_lossy_pipe};
+use crate::shell::{has_lossy_pipe, runs_in_bash};
 use crate::syntax::{CommandCall, Expression, GuardCall, Test, find_all};
 use crate::value::{Type, Value};
 
@@ -40,10 +40,15 @@ impl Walker<'_> {
             .into_iter()
             .filter(|it| it.command.is_own || !is_script(&it.command))
         {
-            let line = Line::new(&as_typed(&ask.command), ask.command.runs_as_root(scope.as_root));
+            let mut line = Line::new(ask.command.as_str(), ask.command.runs_as_root(scope.as_root));
+            if runs_in_bash(&ask.command) {
+                line.run_in_bash(ask.command.as_str());
+            }
             let line = line.on(ask.node.as_ref(), &self.plan.inventory);
             let mut general = line.clone();
-            ask.node.iter().for_each(|it| general.forget_host(it, variable));
+            ask.node
+                .iter()
+                .for_each(|it| general.forget_host(it, "", variable));
             let is_alike = |known: &Line| *known == general || known.command == line.command;
             match lines.iter_mut().find(|it| is_alike(&it.1) || is_alike(&it.0)) {
                 Some((first, known, hosts)) => {

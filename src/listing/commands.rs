@@ -1,12 +1,13 @@
 //! The commands of a step, with variables of the shell for what a run measures.
 
 use super::item::{Content, Item};
-use super::line::{Line, expand_marks, mark, mark_quoted, mark_text, mark_words, quote_program};
+use super::line::Line;
+use super::quoting::{expand_marks, mark, mark_quoted, mark_text, mark_words, quote_word};
 use super::walk::Walker;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
-use crate::shell::{as_typed, needs_bash};
+use crate::shell::runs_in_bash;
 use crate::syntax::{Arguments, CommandCall, Expression, TemplatePart};
 use crate::value::{CommandLine, Echo, Type, Value, name_command, quote};
 
@@ -14,6 +15,7 @@ use crate::value::{CommandLine, Echo, Type, Value, name_command, quote};
 const LONGEST_SCRIPT: usize = 240;
 /// Stands for the first measured argument of a service or guard. Digits pass for a number, a text or a path.
 const PLACEHOLDER: u64 = 7_319_046_528;
+const ESCAPED_QUOTE: &str = r"'\''";
 
 /// The arguments that placeholders stand for.
 pub(super) type Placeholders = Vec<(String, Spanned<Expression>)>;
@@ -69,7 +71,12 @@ impl Walker<'_> {
                 let placed = placement
                     .filter(|_| is_sent)
                     .and_then(|it| it.words(&value, "").ok());
-                return placed.unwrap_or_else(|| value.command_words());
+                let words = placed.unwrap_or_else(|| value.command_words());
+                let (text, secrets) = (value.to_string(), self.plan.inventory.secrets());
+                if text.contains('\'') && words == quote(&text) {
+                    return quote_word(&secrets.masked(text));
+                }
+                return secrets.masked(words);
             }
             None => self.use_variable(scope, written, has_words),
         };
@@ -116,7 +123,7 @@ impl Walker<'_> {
         };
         let parts = template.parts.iter().map(|part| match &part.node {
             TemplatePart::Text(text) if is_command => text.clone(),
-            TemplatePart::Text(text) => quote(text).into_owned(),
+            TemplatePart::Text(text) => quote_word(text),
             TemplatePart::Variable(it) => {
                 let variable = Spanned::new(Expression::Variable(it.clone()), part.span);
                 self.write_word(scope, &variable, is_command, demands)
@@ -143,18 +150,19 @@ impl Walker<'_> {
         }
         // The lines are for real hosts, even if the cluster is a simulated one.
         line.may_need_bash |= is_own;
-        let (mut text, mut demands) = (as_typed(&line), Demands::default());
-        if !is_complete {
+        let (mut text, mut demands) = (line.as_str().to_owned(), Demands::default());
+        // A value with an apostrophe is quoted as a run does it, which is hard to read.
+        if !is_complete || text.contains(ESCAPED_QUOTE) {
             text = self
                 .write_text(scope, &call.command, true, &mut demands)
                 .trim()
                 .to_owned();
-            let echoes_value = demands.echoes_value && !self.plan.inventory.is_simulated;
-            if is_own && (echoes_value || needs_bash(line.as_str())) {
-                text = format!("bash -c {}", quote_program(&text));
-            }
         }
-        let (mut line, mut output) = (self.line_on(scope, &text, as_root), None);
+        let mut typed = Line::new(&text, as_root);
+        if runs_in_bash(&line) || (is_own && demands.echoes_value && !self.plan.inventory.is_simulated) {
+            typed.run_in_bash(line.as_str());
+        }
+        let (mut line, mut output) = (typed.on(scope.node(), &self.plan.inventory), None);
         for (name, value) in &call.named {
             let mut text = || self.write_text(scope, value, false, &mut demands);
             match name.node.as_str() {

@@ -40,9 +40,7 @@ impl<'p> Walker<'p> {
         } else {
             &measured
         };
-        // The user's commands may differ from host to host, but any host of a module or of a probe will do.
-        let is_arbitrary = on.any && !(self.is_own(resolved.step.span) && resolved.step.acts());
-        let is_single = known.is_some_and(|it| it.len() == 1 || is_arbitrary);
+        let is_single = known.is_some_and(|it| it.len() == 1 || on.any);
         let variable = host_variable(self.depth);
         let (mut hosts, mut shared, mut waits) = (NodeSet::default(), Vec::new(), Vec::new());
         let outer = std::mem::take(&mut self.deferred);
@@ -108,12 +106,7 @@ impl<'p> Walker<'p> {
             .options
             .iter()
             .any(|it| matches!(it.node, OnOption::AtMost(_) | OnOption::Tolerating(_)));
-        if is_known
-            && is_together
-            && !on.any
-            && !(has_options && step.acts())
-            && fits_lockstep(&shared, &variable)
-        {
+        if is_known && is_together && !(has_options && step.acts()) && fits_lockstep(&shared, &variable) {
             return in_lockstep(shared, &variable);
         }
         let english = self.words.english(scope);
@@ -159,12 +152,10 @@ impl<'p> Walker<'p> {
             Some(first) if is_ordered => {
                 let mut others = hosts.clone();
                 others.remove(first);
-                let next = if on.any {
-                    "if it is down, use one of"
-                } else {
-                    "then repeat these lines for"
-                };
-                Content::Local(format!("{variable}={first}"), format!("{next} {others}"))
+                Content::Local(
+                    format!("{variable}={first}"),
+                    format!("then repeat these lines for {others}"),
+                )
             }
             _ if is_one => Content::Local(format!("read -r {variable}"), "its name".to_owned()),
             _ => Content::Local(

@@ -1,6 +1,6 @@
 //! The lines of a listing, as a tree.
 
-use super::line::{Line, replace_host};
+use super::line::{JOINERS, Line, replace_host};
 use crate::inventory::NodeName;
 use crate::plan::StepId;
 
@@ -75,20 +75,43 @@ impl Content {
         }
     }
 
-    /// The same with a variable for its host everywhere, with one only for where it is sent, and as it is.
-    pub fn forms(self, host: &NodeName, variable: &str) -> [Content; 3] {
-        let (mut general, mut addressed) = (self.clone(), self.clone());
-        if let (Content::Command(general), Content::Command(addressed)) = (&mut general, &mut addressed) {
-            general.forget_host(host, variable);
-            addressed.target.clone_from(&general.target);
+    /// The ways to write it for several hosts, the most readable first: with a variable where its host is a word, where
+    /// it is a part of one, only where the line is sent, and nowhere.
+    pub fn forms(&self, host: &NodeName, variable: &str) -> Vec<Content> {
+        let mut forms = Vec::from([JOINERS, ""].map(|joiners| self.without_host(host, joiners, variable)));
+        if let (Content::Command(line), Content::Command(general)) = (self, &forms[0]) {
+            let mut addressed = line.clone();
+            addressed.target = general.target.clone();
+            forms.push(Content::Command(addressed));
+        }
+        forms.push(self.clone());
+        forms.dedup();
+        forms
+    }
+
+    fn without_host(&self, host: &NodeName, joiners: &str, variable: &str) -> Content {
+        let mut general = self.clone();
+        if let Content::Command(line) = &mut general {
+            line.forget_host(host, joiners, variable);
         } else if let Some(text) = general.words_mut() {
             // A full stop after a name is not a part of it.
             let words = text.split_inclusive(char::is_whitespace).map(|it| {
                 let (word, end) = it.split_at(it.trim_end().trim_end_matches('.').len());
-                replace_host(word, host, &format!("${variable}")) + end
+                replace_host(word, host, joiners, &format!("${variable}")) + end
             });
             *text = words.collect();
         }
-        [general, addressed, self]
+        general
+    }
+
+    /// What it means while `variable` names `host`.
+    pub fn for_host(&self, host: &NodeName, variable: &str) -> Content {
+        let mut named = self.clone();
+        if let Content::Command(line) = &mut named {
+            line.name_host(host, variable);
+        } else if let Some(text) = named.words_mut() {
+            *text = text.replace(&format!("${variable}"), host.as_str());
+        }
+        named
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::item::{Content, Item};
-use super::line::{Line, Logins, SHELL_WORD, Target};
+use super::line::{Line, Logins, Target};
 use crate::preview::{Hosts, fold_commands};
 
 pub(super) fn write(items: &[Item], secrets: &[String], hosts: Hosts<'_>) -> String {
@@ -17,12 +17,7 @@ pub(super) fn write(items: &[Item], secrets: &[String], hosts: Hosts<'_>) -> Str
     page.count_probes(items);
     page.loops.clear();
     page.items(items, "");
-    let mut lines = Vec::new();
-    let (name, body) = SHELL_WORD;
-    if page.lines.iter().any(|it| it.contains(&format!("$({name} "))) {
-        lines.push(format!("{name}() {{ {body}; }}"));
-    }
-    lines.extend(page.logins.define_function(&page.lines));
+    let mut lines = page.logins.define_functions(&page.lines);
     lines.extend(secrets.iter().map(|name| format!("read -rs {name}  # a secret")));
     lines
         .into_iter()
@@ -53,8 +48,13 @@ impl Page<'_> {
             let mut text = line.write(&self.logins);
             match &line.target {
                 Target::Each(..) => _ = self.loops.entry(line.command.clone()).or_insert(text.clone()),
-                Target::Variable(_) => text = self.loops.get(&line.command).cloned().unwrap_or(text),
-                Target::Local | Target::Host(_) => {}
+                Target::Variable(_) if line.only_for.is_none() => {
+                    text = self.loops.get(&line.command).cloned().unwrap_or(text)
+                }
+                _ => {}
+            }
+            if let Some(hosts) = &line.only_for {
+                text += &format!("  # only for {hosts}");
             }
             probes.extend((!probes.contains(&text)).then_some(text));
         }

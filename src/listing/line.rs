@@ -1,61 +1,30 @@
 //! One command, as it is typed on the operator's machine.
 
-use std::collections::BTreeMap;
-
-use crate::inventory::{Inventory, NodeName, NodeSet, forget_node};
+use super::quoting::{SHELL_WORD, expand_marks, is_plain, map_text, mark, needs_escapes, quote_word};
+use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::preview::Hosts;
-use crate::value::{name_command, quote, with_environment};
+use crate::shell::options_of_sh;
+use crate::value::{name_command, with_environment};
 
-/// Stands before and after something that the operator's shell expands. No command has this letter.
-const MARK: char = '\0';
-/// Begins a marked expansion whose result may contain quotes.
-const QUOTED: char = '\'';
 const LOGIN_FUNCTION: &str = "ssh_to";
-/// The function that does for the operator's shell what `quote` does.
-pub(super) const SHELL_WORD: (&str, &str) = (
-    "shell_word",
-    r#"case $* in '' | *[!A-Za-z0-9%+,./:=@_-]*) printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")" ;; *) printf %s "$1" ;; esac"#,
-);
+/// The function that sends each of its arguments as one word, so that a command needs only one level of quotes.
+const QUOTING_FUNCTION: &str = "ssh_quoted";
 
-/// What follows a `$` in the operator's shell, for a value that needs no quotes on the node, or does not get there.
-pub(super) fn mark(expansion: &str) -> String {
-    format!("{MARK}{expansion}{MARK}")
-}
+/// What makes the name of a host a part of a longer word.
+pub(super) const JOINERS: &str = "-_.";
 
-/// The same for words that are quoted already.
-pub(super) fn mark_words(expansion: &str) -> String {
-    mark(&format!("{QUOTED}{expansion}"))
-}
-
-/// The same for any text, which the node's shell is to read as one word.
-pub(super) fn mark_text(expansion: &str) -> String {
-    mark_words(&format!("({} \"${expansion}\")", SHELL_WORD.0))
-}
-
-/// The same in quotes, even if it needs none as a word.
-pub(super) fn mark_quoted(name: &str) -> String {
-    mark_words(&format!("({} \"${name}\" !)", SHELL_WORD.0))
-}
-
-/// A command as the program of a further shell on the node.
-pub(super) fn quote_program(command: &str) -> String {
-    let pieces = command
-        .split(MARK)
-        .enumerate()
-        .filter(|(_, piece)| !piece.is_empty());
-    let pieces = pieces.map(|(at, piece)| match (at % 2, piece.strip_prefix(QUOTED)) {
-        (0, _) => quote_readably(piece, command),
-        (_, Some(words)) => mark_text(words),
-        (_, None) => mark(piece),
-    });
-    pieces.collect()
-}
-
-/// Replaces the name of a host wherever it is a whole word.
-pub(super) fn replace_host(text: &str, host: &NodeName, replacement: &str) -> String {
-    let pieces = text.split("$node");
-    let pieces = pieces.map(|it| forget_node(it, host).replace("$node", replacement));
-    Vec::from_iter(pieces).join("$node")
+/// Replaces the name of a host wherever neither a letter, a digit nor one of `joiners` touches it.
+pub(super) fn replace_host(text: &str, host: &NodeName, joiners: &str, replacement: &str) -> String {
+    let is_part = |letter: char| letter.is_alphanumeric() || joiners.contains(letter);
+    let (mut replaced, mut from) = (String::new(), 0);
+    for (at, name) in text.match_indices(host.as_str()) {
+        let (before, after) = (&text[..at], &text[at + name.len()..]);
+        if !before.ends_with(is_part) && !before.ends_with('$') && !after.starts_with(is_part) {
+            replaced.extend([&text[from..at], replacement]);
+            from = at + name.len();
+        }
+    }
+    replaced + &text[from..]
 }
 
 /// Where a command goes.
@@ -74,14 +43,15 @@ pub(super) enum Target {
 pub(super) struct Line {
     pub command: String,
     as_root: bool,
+    needs_bash: bool,
     pub target: Target,
-    /// What the inventory sets for the commands of its host.
-    environment: BTreeMap<String, String>,
     /// The pipe before `ssh`, and the redirections after it.
     pub before: String,
     pub after: String,
     /// Whether a variable gets its output.
     pub is_captured: bool,
+    /// The hosts whose check it shows, if others need another command.
+    pub only_for: Option<NodeSet>,
 }
 
 impl Line {
@@ -95,13 +65,20 @@ impl Line {
         }
     }
 
-    /// The same for a host; `None` is this machine.
+    /// Gives it to bash, with the options under which bash reads `text` as `sh` would.
+    pub fn run_in_bash(&mut self, text: &str) {
+        self.command.insert_str(0, &options_of_sh(text));
+        self.needs_bash = true;
+    }
+
+    /// The same for a host, with the environment that the inventory sets there; `None` is this machine.
     pub fn on(mut self, node: Option<&NodeName>, inventory: &Inventory) -> Line {
-        if let Some(node) = node {
-            self.target = Target::Host(node.clone());
-            let known = inventory.node(node.as_str());
-            self.environment = known.map(|it| it.environment.clone()).unwrap_or_default();
+        if let Some(known) = node.and_then(|it| inventory.node(it.as_str())) {
+            self.command = with_environment(&self.command, &known.environment).into_owned();
         }
+        // Quotes and variables would break a secret into pieces that nothing finds.
+        inventory.secrets().mask(&mut self.command);
+        self.target = node.cloned().map_or(Target::Local, Target::Host);
         self
     }
 
@@ -120,14 +97,8 @@ impl Line {
     }
 
     /// Puts a variable for a host, so that the line can be compared with those of others.
-    pub fn forget_host(&mut self, host: &NodeName, variable: &str) {
-        let forget = |text: &str| {
-            let pieces = text.split(MARK).enumerate().map(|(at, piece)| match at % 2 {
-                0 => replace_host(piece, host, &mark(variable)),
-                _ => mark(piece),
-            });
-            pieces.collect()
-        };
+    pub fn forget_host(&mut self, host: &NodeName, joiners: &str, variable: &str) {
+        let forget = |text: &str| map_text(text, |piece| replace_host(piece, host, joiners, &mark(variable)));
         self.command = forget(&self.command);
         for local in [&mut self.before, &mut self.after] {
             // The operator's shell expands nothing between single quotes.
@@ -137,6 +108,16 @@ impl Line {
         }
         if self.target == Target::Host(host.clone()) {
             self.target = Target::Variable(variable.to_owned());
+        }
+    }
+
+    /// The opposite.
+    pub fn name_host(&mut self, host: &NodeName, variable: &str) {
+        for text in [&mut self.command, &mut self.before, &mut self.after] {
+            *text = text.replace(&mark(variable), host.as_str());
+        }
+        if self.target == Target::Variable(variable.to_owned()) {
+            self.target = Target::Host(host.clone());
         }
     }
 
@@ -152,33 +133,56 @@ impl Line {
 
     /// The command with `sudo`, if it is a list of words that may stand in a loop.
     pub fn as_words(&self) -> Option<String> {
-        let is_simple = self.before.is_empty() && self.after.is_empty() && self.environment.is_empty();
-        (is_simple && is_plain(&self.command)).then(|| self.remote())
+        let (shell, command) = self.remote();
+        (self.before.is_empty() && self.after.is_empty() && shell.is_none() && is_plain(&command))
+            .then_some(command)
     }
 
-    /// What the host's shell gets. `sudo` passes no environment on.
-    fn remote(&self) -> String {
-        let command = with_environment(&self.command, &self.environment);
+    /// The shell that the command needs inside that of the login, and the command.
+    fn remote(&self) -> (Option<&'static str>, String) {
+        let command = self.command.clone();
+        // `sudo` passes no variable on.
         let sets_variable = command.split(' ').next().is_some_and(|it| it.contains('='));
-        match (self.as_root, is_plain(&command) && !sets_variable) {
-            (false, _) => command.into_owned(),
-            (true, true) => format!("sudo {command}"),
-            (true, false) => under_sudo(&command),
+        match (self.as_root, self.needs_bash) {
+            (false, false) => (None, command),
+            (false, true) => (Some("bash"), command),
+            (true, false) if is_plain(&command) && !sets_variable => (None, format!("sudo {command}")),
+            (true, false) => (Some("sudo -n sh"), command),
+            (true, true) => (Some("sudo -n bash"), command),
         }
     }
 
     pub fn write(&self, logins: &Logins<'_>) -> String {
-        let login = match &self.target {
-            // In the operator's own shell, a `cd` or `export` would outlast its step.
-            Target::Local => "sh -c".to_owned(),
-            Target::Host(node) => logins.hosts.log_in(node),
-            Target::Variable(name) | Target::Each(name, _) => format!("{} \"${name}\"", logins.program),
-        };
         let (before, after) = (expand_marks(&self.before), expand_marks(&self.after));
-        let line = format!("{before}{login} {}{after}", quote_for(&login, &self.remote()));
+        let line = format!("{before}{}{after}", self.write_call(logins));
         match &self.target {
             Target::Each(name, hosts) => format!("{}{line}; done", begin_loop(name, hosts)),
             _ => line,
+        }
+    }
+
+    fn write_call(&self, logins: &Logins<'_>) -> String {
+        let (shell, command) = self.remote();
+        let (login, host) = match &self.target {
+            Target::Host(node) if !logins.is_local(node) => (logins.hosts.log_in(node), node.to_string()),
+            Target::Variable(name) | Target::Each(name, _) => {
+                (format!("{} \"${name}\"", logins.program), format!("\"${name}\""))
+            }
+            // In the operator's own shell, a `cd` or `export` would outlast its step.
+            Target::Host(_) | Target::Local => {
+                return format!("{} -c {}", shell.unwrap_or("sh"), quote_word(&command));
+            }
+        };
+        match shell {
+            // ssh would read a leading option as its own.
+            None if is_plain(&command) && !command.starts_with('-') => {
+                format!("{login} {}", expand_marks(&command))
+            }
+            None => format!("{login} {}", quote_word(&command)),
+            Some(shell) if needs_escapes(&command) => {
+                format!("{QUOTING_FUNCTION} {host} {shell} -c {}", quote_word(&command))
+            }
+            Some(shell) => format!("{login} {}", quote_word(&format!("{shell} -c '{command}'"))),
         }
     }
 }
@@ -207,12 +211,32 @@ impl<'h> Logins<'h> {
         Logins { hosts, program }
     }
 
-    /// The definition of that function, if one of these lines calls it.
-    pub fn define_function(&self, lines: &[String]) -> Option<String> {
-        let call = format!("{LOGIN_FUNCTION} \"$");
-        if self.program != LOGIN_FUNCTION || !lines.iter().any(|it| it.contains(&call)) {
-            return None;
+    fn is_local(&self, node: &NodeName) -> bool {
+        let known = self.hosts.inventory.node(node.as_str());
+        known.is_some_and(|it| it.login.is_local)
+    }
+
+    /// The definitions of the functions that these lines call.
+    pub fn define_functions(&self, lines: &[String]) -> Vec<String> {
+        let has = |call: String| lines.iter().any(|it| it.contains(&call));
+        let ((word, body), mut functions) = (SHELL_WORD, Vec::new());
+        let has_quoting = has(format!("{QUOTING_FUNCTION} "));
+        if has_quoting || has(format!("$({word} ")) {
+            functions.push(format!("{word}() {{ {body}; }}"));
         }
+        if self.program == LOGIN_FUNCTION && (has_quoting || has(format!("{LOGIN_FUNCTION} \"$"))) {
+            functions.push(self.define_login());
+        }
+        if has_quoting {
+            functions.push(format!(
+                r#"{QUOTING_FUNCTION}() {{ {} "$1" "$(shift; for word; do {word} "$word"; printf ' '; done)"; }}"#,
+                self.program
+            ));
+        }
+        functions
+    }
+
+    fn define_login(&self) -> String {
         let cases = self.hosts.inventory.nodes().map(|node| {
             let words = if node.login.is_local { "$*" } else { "$@" };
             format!(
@@ -221,69 +245,9 @@ impl<'h> Logins<'h> {
                 self.hosts.log_in(&node.name)
             )
         });
-        Some(format!(
+        format!(
             "{LOGIN_FUNCTION}() {{ case $1 in {}*) echo \"no such host: $1\" >&2; false ;; esac; }}",
             String::from_iter(cases)
-        ))
+        )
     }
-}
-
-/// Escapes are hard to read where the variables of a command break its quotes up.
-fn quote_readably(text: &str, command: &str) -> String {
-    let single = quote(text);
-    let mut double = String::from('"');
-    for letter in text.chars() {
-        double.extend("\"$`\\".contains(letter).then_some('\\'));
-        double.push(letter);
-    }
-    // An interactive shell reads a `!` between double quotes.
-    let is_readable = !command.contains(MARK) || double.len() == text.len() + 1;
-    if double.len() + 1 < single.len() && is_readable && !text.contains('!') {
-        return double + "\"";
-    }
-    single.into_owned()
-}
-
-fn under_sudo(command: &str) -> String {
-    format!("sudo -n sh -c {}", quote_program(command))
-}
-
-/// Whether both shells leave a command as it is.
-fn is_plain(command: &str) -> bool {
-    let mut letters = command.split(MARK).step_by(2).flat_map(str::chars);
-    !command.contains("  ") && letters.all(|it| it.is_ascii_alphanumeric() || " -_./:=@%+,".contains(it))
-}
-
-fn expand(marked: &str) -> String {
-    format!("\"${}\"", marked.trim_start_matches(QUOTED))
-}
-
-pub(super) fn expand_marks(text: &str) -> String {
-    let pieces = text.split(MARK).enumerate();
-    pieces
-        .map(|(at, piece)| {
-            if at % 2 == 1 {
-                expand(piece)
-            } else {
-                piece.to_owned()
-            }
-        })
-        .collect()
-}
-
-/// A command as the arguments of `ssh`, or as the one argument of `sh -c`.
-fn quote_for(login: &str, command: &str) -> String {
-    // ssh would read a leading option as its own.
-    if login.starts_with("ssh") && is_plain(command) && !command.starts_with('-') {
-        return expand_marks(command);
-    }
-    let pieces = command
-        .split(MARK)
-        .enumerate()
-        .filter(|(_, piece)| !piece.is_empty());
-    let pieces = pieces.map(|(at, piece)| match at % 2 {
-        1 => expand(piece),
-        _ => quote_readably(piece, command),
-    });
-    pieces.collect()
 }

@@ -1,7 +1,7 @@
 //! Joins the lines of several hosts into one listing.
 
 use super::item::{Content, Item};
-use super::line::Target;
+use super::line::{Line, Target};
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::StepId;
 
@@ -9,15 +9,38 @@ use crate::plan::StepId;
 pub(super) struct Shared {
     step: StepId,
     hosts: NodeSet,
-    /// Those of its forms that fit all these hosts, of which there is at least one. See [`Content::forms`].
-    forms: [Option<Content>; 3],
+    /// As it is for the first of them.
+    first: Content,
+    /// The forms that fit all these hosts, of which there is at least one. See [`Content::forms`].
+    forms: Vec<Content>,
     probes: Vec<Shared>,
     children: Vec<Shared>,
 }
 
 impl Shared {
     fn content(&self) -> &Content {
-        self.forms.iter().flatten().next().expect("one form fits")
+        &self.forms[0]
+    }
+
+    /// The forms that would also fit another host's line.
+    fn forms_with(&self, item: &Item, host: &NodeName, variable: &str) -> Vec<Content> {
+        let fitting = |forms: &[Content], line: &Content, host: &NodeName| {
+            let wanted = line.for_host(host, variable);
+            Vec::from_iter(
+                forms
+                    .iter()
+                    .filter(|it| it.for_host(host, variable) == wanted)
+                    .cloned(),
+            )
+        };
+        let forms = fitting(&self.forms, &item.content, host);
+        match self.hosts.first() {
+            // In `rsync web1:/data /backup/$node`, only the second host shows which `web1` is the variable.
+            Some(first) if forms.is_empty() && self.hosts.len() == 1 => {
+                fitting(&item.content.forms(host, variable), &self.first, first)
+            }
+            _ => forms,
+        }
     }
 
     pub fn has_check(&self) -> bool {
@@ -29,25 +52,24 @@ impl Shared {
 pub(super) fn add_host(shared: &mut Vec<Shared>, items: Vec<Item>, host: &NodeName, variable: &str) {
     let (mut next, mut own) = (0, Vec::new());
     for item in items {
-        let forms = item.content.forms(host, variable).map(Some);
-        let found = shared[next..].iter().position(|it| {
-            it.step == item.step && it.forms.iter().zip(&forms).any(|(known, own)| known == own)
+        let found = shared[next..].iter().enumerate().find_map(|(offset, line)| {
+            let forms = (line.step == item.step).then(|| line.forms_with(&item, host, variable))?;
+            (!forms.is_empty()).then_some((offset, forms))
         });
         let line = match found {
-            Some(offset) => {
+            Some((offset, forms)) => {
                 let at = next + offset;
                 next = at + own.len() + 1;
                 shared.splice(at..at, own.drain(..));
                 let line = &mut shared[next - 1];
-                for (known, own) in line.forms.iter_mut().zip(&forms) {
-                    known.take_if(|it| Some(&*it) != own.as_ref());
-                }
+                line.forms = forms;
                 line
             }
             None => own.push_mut(Shared {
                 step: item.step,
                 hosts: NodeSet::default(),
-                forms,
+                forms: item.content.forms(host, variable),
+                first: item.content,
                 probes: Vec::new(),
                 children: Vec::new(),
             }),
@@ -67,7 +89,7 @@ pub(super) fn in_turn(shared: Vec<Shared>, hosts: &NodeSet) -> Vec<Item> {
         let item = Item {
             step: line.step,
             content: line.content().clone(),
-            probes: distinct(line.probes, |it| it.content().clone()),
+            probes: probes_in_turn(line.probes, &line.hosts),
             children: in_turn(line.children, &line.hosts),
         };
         match items.last_mut() {
@@ -102,7 +124,7 @@ fn is_comment(line: &Shared) -> bool {
 pub(super) fn in_lockstep(shared: Vec<Shared>, variable: &str) -> Vec<Item> {
     let items = shared.into_iter().map(|mut line| Item {
         step: line.step,
-        probes: distinct(std::mem::take(&mut line.probes), |it| for_each_host(it, variable)),
+        probes: probes_in_lockstep(std::mem::take(&mut line.probes), variable),
         children: in_lockstep(std::mem::take(&mut line.children), variable),
         content: for_each_host(line, variable),
     });
@@ -110,8 +132,8 @@ pub(super) fn in_lockstep(shared: Vec<Shared>, variable: &str) -> Vec<Item> {
 }
 
 fn for_each_host(line: Shared, variable: &str) -> Content {
-    if let ([_, _, Some(literal)], 1) = (&line.forms, line.hosts.len()) {
-        return literal.clone();
+    if line.hosts.len() == 1 {
+        return line.first;
     }
     let mut content = line.content().clone();
     if let Content::Command(sent) = &mut content {
@@ -122,18 +144,39 @@ fn for_each_host(line: Shared, variable: &str) -> Content {
     content
 }
 
-/// One host shows what to ask: the others may only differ in whom they ask.
-fn distinct(probes: Vec<Shared>, form: impl Fn(Shared) -> Content) -> Vec<Item> {
-    let mut items: Vec<Item> = Vec::new();
+/// A probe that fits only some of the check's `hosts` names them.
+fn probes_in_turn(probes: Vec<Shared>, hosts: &NodeSet) -> Vec<Item> {
+    let probes = distinct(probes, |it| it.content().clone());
+    let items = probes.into_iter().map(|(step, mut line, own)| {
+        if own != *hosts {
+            line.only_for.get_or_insert(own);
+        }
+        Item::new(step, Content::Command(line))
+    });
+    items.collect()
+}
+
+fn probes_in_lockstep(probes: Vec<Shared>, variable: &str) -> Vec<Item> {
+    let probes = distinct(probes, |it| for_each_host(it, variable));
+    Vec::from_iter(
+        probes
+            .into_iter()
+            .map(|(step, line, _)| Item::new(step, Content::Command(line))),
+    )
+}
+
+/// Each command once, with the hosts that need it. These may differ in whom they ask.
+fn distinct(probes: Vec<Shared>, form: impl Fn(Shared) -> Content) -> Vec<(StepId, Line, NodeSet)> {
+    let mut found: Vec<(StepId, Line, NodeSet)> = Vec::new();
     for probe in probes {
-        let step = probe.step;
+        let (step, hosts) = (probe.step, probe.hosts.clone());
         let Content::Command(line) = form(probe) else {
             continue;
         };
-        let is_same = |it: &Item| matches!(&it.content, Content::Command(it) if it.command == line.command);
-        if !items.iter().any(is_same) {
-            items.push(Item::new(step, Content::Command(line)));
+        match found.iter_mut().find(|it| it.1.command == line.command) {
+            Some((_, _, known)) => known.insert_all(&hosts),
+            None => found.push((step, line, hosts)),
         }
     }
-    items
+    found
 }

@@ -1,7 +1,6 @@
-//! Messages that a run and its expanded script both print, each written once.
+//! Messages that several parts of quorate print, each written once.
 //!
-//! Code calls a message as a function: `messages::no_answer_to(&node, &command, &why)`. The shell and awk libraries of
-//! `expand` name it as `@no_answer_to(…)`, and `quorate expand` puts the text there.
+//! Code calls a message as a function: `messages::no_answer_to(&node, &command, &why)`.
 
 mod evaluate;
 mod inventory;
@@ -19,75 +18,10 @@ pub(crate) use run::*;
 pub(crate) use service::*;
 pub(crate) use value::*;
 
-/// A message as it is written, for those who put it into a program of another language.
-pub(crate) struct Message {
-    /// The name of its function.
-    pub name: &'static str,
-    /// What the function takes, in order.
-    pub parameters: &'static [&'static str],
-    /// Its text, with each parameter in braces; without parameters, braces are text.
-    pub text: &'static str,
-}
-
-/// A part of a message.
-pub(crate) enum Part {
-    /// Text as it is printed.
-    Text(&'static str),
-    /// The parameter at a place of `parameters`.
-    Parameter(usize),
-}
-
-impl Message {
-    /// Its text, cut at the parameters.
-    pub fn parts(&self) -> impl Iterator<Item = Part> {
-        let braces: &[char] = if self.parameters.is_empty() {
-            &[]
-        } else {
-            &['{', '}']
-        };
-        let pieces = self.text.split(braces).enumerate();
-        pieces.filter_map(|(index, piece)| match index % 2 {
-            0 => (!piece.is_empty()).then_some(Part::Text(piece)),
-            _ => {
-                let place = self.parameters.iter().position(|name| *name == piece);
-                place.map(Part::Parameter)
-            }
-        })
-    }
-}
-
-/// Finds a message by its name.
-pub(crate) fn find(name: &str) -> Option<&'static Message> {
-    all().find(|message| message.name == name)
-}
-
-/// All messages.
-pub(crate) fn all() -> impl Iterator<Item = &'static Message> {
-    let files = [
-        evaluate::MESSAGES,
-        inventory::MESSAGES,
-        library::MESSAGES,
-        lock::MESSAGES,
-        run::MESSAGES,
-        service::MESSAGES,
-        value::MESSAGES,
-    ];
-    files.into_iter().flatten()
-}
-
-/// Defines messages: a function for each, and `MESSAGES`, the table of all.
+/// Defines messages: a function for each.
 macro_rules! messages {
     ($($name:ident($($parameter:ident),*) = $text:literal;)*) => {
         $(messages!(@function $name($($parameter),*) $text);)*
-
-        /// The messages of this file.
-        pub(super) const MESSAGES: &[super::Message] = &[
-            $(super::Message {
-                name: stringify!($name),
-                parameters: &[$(stringify!($parameter)),*],
-                text: $text,
-            }),*
-        ];
     };
     (@function $name:ident() $text:literal) => {
         #[doc = $text]
@@ -103,16 +37,3 @@ macro_rules! messages {
     };
 }
 use messages;
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn each_message_has_a_name_of_its_own() {
-        let names: BTreeSet<&str> = all().map(|message| message.name).collect();
-        assert_eq!(names.len(), all().count());
-    }
-}

@@ -36,7 +36,6 @@ messages! {
     gave_up_waiting(guard, length, why) = "stopped waiting for `{guard}` after {length}: {why}";
     not_a_count(value) = "expected a count of 0 or more, but got {value}";
 
-    script_is_serial() = "this script works on one host at a time, in name order, and stops if a budget or guard blocks work on a host; `quorate run` works on as many hosts at once as the budgets allow";
     none_answers(nodes) = "no answer from any of {nodes}";
     no_nodes() = "the set of nodes is empty";
     allow_no_nodes() = "add `or none` if an empty set is acceptable here";

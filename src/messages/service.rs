@@ -6,7 +6,6 @@ messages! {
     not_in_group(node, group) = "{node} is not in {group}";
     bypasses_guards(unit, source, service) =
         "`{unit}` would bypass the guards of {source}; write `{service}` instead";
-    passed_over(service, why) = "{service} is skipped: {why}";
     not_installed() = "it is not installed here";
     unknown_presence(service, why) = "cannot determine whether {service} is installed: {why}";
     unknown_state(node, why) = "{node} did not answer: {why}";
@@ -52,7 +51,6 @@ messages! {
     start_inside_outage() = "start each of these services before the outage block ends, or write `leave SERVICE stopped \"why\"`";
     during_outage(failure, why, length) = "{failure} (this happened {length} into the planned outage; outage reason: {why})";
     left_stopped(services) = "this run left services stopped: {services}";
-    stays_stopped(service, why) = "{service} stays stopped: {why}";
 
     needs_other(service, needed, why) = "{service} needs {needed}: {why}";
     not_running_here(node) = "it is not running on {node}";

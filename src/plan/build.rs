@@ -1,4 +1,3 @@
-use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -249,14 +248,6 @@ impl Plan {
     pub(crate) fn by_hand(&self) -> Plan {
         // It fails if a `by-hand-` verb calls the verb that it stands for.
         self.laid_out_again(self.program.clone(), true)
-    }
-
-    /// The same plan for a script, which must watch whatever command its caller passes.
-    pub(crate) fn for_script(&self) -> Cow<'_, Plan> {
-        match self.program.with_unknown_commands() {
-            Some(program) => Cow::Owned(self.laid_out_again(Arc::new(program), false)),
-            None => Cow::Borrowed(self),
-        }
     }
 
     /// Keeps its steps if the new ones cannot be laid out.

@@ -21,9 +21,7 @@ mod unit_owners;
 mod watched;
 
 #[doc(hidden)]
-pub use crate::preview::{
-    Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_commands, write_preview,
-};
+pub use crate::preview::{Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_preview};
 pub use build::{build_outline, build_plan, lay_out_plan};
 pub use error::PlanError;
 pub(crate) use forecast::{Forecast, PlannedChange, forecast};
@@ -36,4 +34,4 @@ pub use service_target::{ServiceTarget, service_key};
 pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
 pub(crate) use step::{REBOOT_EVERY, steps_within};
 pub(crate) use take_out::{is_take_out, leaving_verbs};
-pub(crate) use unit_owners::{INSTALLATION, bypass_by_unit, names_unit_of, source_of, unit_owners};
+pub(crate) use unit_owners::{INSTALLATION, bypass_by_unit};

@@ -8,7 +8,6 @@ mod english;
 mod guards;
 mod items;
 mod nodes;
-mod script;
 mod secrets;
 mod text;
 mod wrap;
@@ -22,10 +21,9 @@ pub(crate) use builder::PreviewBuilder;
 pub use builder::{PreviewContext, explain_plan, preview_plan};
 pub(crate) use comments::{condition_comment, pause_purpose, read_whether};
 pub(crate) use english::{DescribedParameter, fill_description};
-pub(crate) use script::{ScriptOptions, write_script};
 pub(crate) use secrets::declares_secret;
+pub use text::write_preview;
 pub(crate) use text::{Hosts, fold_commands, write_preview_on_screen};
-pub use text::{write_commands, write_preview};
 
 /// Something that a plan will do, or that decides about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

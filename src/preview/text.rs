@@ -1,9 +1,9 @@
 use super::items::title_of;
 use super::wrap::{LONGEST_LINE, wrap};
 use super::{PreviewItem, When};
-use crate::diagnostic::text::{is_harmful, neutralise_text, spell_for_shell};
-use crate::inventory::{Inventory, NodeName, NodeSet, name_node};
-use crate::value::{as_root_text, quote, with_environment};
+use crate::diagnostic::text::neutralise_text;
+use crate::inventory::{Inventory, NodeName};
+use crate::value::quote;
 
 /// Commands that differ in one word are written as a loop from so many on.
 const LOOP_FROM: usize = 3;
@@ -56,20 +56,6 @@ impl Margin {
         });
         lines.collect::<Vec<String>>().join("\n")
     }
-}
-
-pub(super) fn comment(text: &str) -> String {
-    Margin::default().comment(&neutralise_text(text))
-}
-
-/// A text as one word that can be copied from a terminal: the shell makes its control characters.
-pub(super) fn quote_visibly(text: &str) -> String {
-    let quoted = quote(text);
-    let letters = quoted.chars().map(|letter| match is_harmful(letter) {
-        true => format!("'\"{}\"'", spell_for_shell(letter)),
-        false => letter.to_string(),
-    });
-    letters.collect()
 }
 
 fn write_items(items: &[PreviewItem], margin: Margin, lines: &mut Vec<String>) {
@@ -234,147 +220,12 @@ pub(crate) fn fold_commands(commands: &[impl AsRef<str>]) -> Option<(String, usi
     ))
 }
 
-/// The commands of a run without faults, each with its `ssh`, to be copied; what is not sure stands behind a `#`.
-///
-/// It is a list to read, without guards. `quorate plan --commands` prints a script that has them.
-pub fn write_commands(items: &[PreviewItem], inventory: &Inventory, ssh_config: Option<&str>) -> String {
-    let mut lines = Vec::new();
-    let hosts = Hosts {
-        inventory,
-        ssh_config: ssh_config.or(inventory.ssh.config.as_deref()),
-    };
-    write_here(items, Target::ThisMachine, "", hosts, &mut lines);
-    if !lines.is_empty() {
-        let head =
-            "# Guards, waits and questions are not in here: check the cluster yourself between two nodes.";
-        lines.insert(0, head.to_owned());
-        if lines.iter().any(|line| line.starts_with("# ssh ")) {
-            let open = "# Commented-out commands are part of the procedure: fill in their values and check their conditions first.";
-            lines.insert(1, open.to_owned());
-        }
-    }
-    lines
-        .iter()
-        .map(|line| format!("{}\n", neutralise_text(line)))
-        .collect()
-}
-
 /// A command that reads a file of this machine, or the archive of a folder.
 pub(super) fn read_from(command: String, file: Option<&String>) -> String {
     match file {
         Some(folder) if folder.ends_with('/') => format!("tar -C {folder} -cf - . | {command}"),
         Some(file) => format!("{command} <{file}"),
         None => command,
-    }
-}
-
-/// Where commands run.
-#[derive(Clone, Copy)]
-pub(super) enum Target<'p> {
-    ThisMachine,
-    Node(&'p NodeName),
-    /// Nodes that only the run knows, in the words of the runbook.
-    Measured(&'p str),
-}
-
-pub(super) fn write_here(
-    items: &[PreviewItem],
-    target: Target<'_>,
-    sign: &str,
-    hosts: Hosts<'_>,
-    lines: &mut Vec<String>,
-) {
-    for item in items {
-        match item {
-            PreviewItem::Command {
-                command,
-                is_complete,
-                input,
-                as_root,
-                ..
-            } => {
-                let line = match target {
-                    Target::ThisMachine if command.contains(is_harmful) => {
-                        format!("sh -c {}", quote_visibly(command))
-                    }
-                    Target::ThisMachine => command.clone(),
-                    Target::Node(node) => {
-                        let command = hosts.in_environment(node, command, as_root.as_deref());
-                        format!("{} {}", hosts.log_in(node), quote_visibly(&command))
-                    }
-                    // Which nodes stands above it.
-                    Target::Measured(nodes) => {
-                        let node = if nodes.starts_with('$') { nodes } else { "$node" };
-                        format!("ssh {node} {}", quote_visibly(command))
-                    }
-                };
-                let mut line = read_from(line, input.as_ref());
-                // The environment and the options of ssh may have added secrets.
-                let has_secret = hosts.inventory.secrets().mask(&mut line);
-                let sign = if *is_complete && !has_secret { sign } else { "# " };
-                lines.extend(line.lines().map(|line| format!("{sign}{line}")));
-            }
-            PreviewItem::Task { text } => lines.extend(task(text).map(|line| format!("# {line}"))),
-            PreviewItem::Heading { text } => lines.push(comment(&format!("== {text}"))),
-            PreviewItem::Loop { title, turns, .. } => {
-                let begun = lines.len();
-                for turn in turns {
-                    write_here(turn, target, sign, hosts, lines);
-                }
-                let last = turns.first().and_then(|turn| match turn.as_slice() {
-                    [PreviewItem::Block { last, .. }] => last.as_deref(),
-                    _ => None,
-                });
-                name_lines(title, last, begun, lines);
-            }
-            PreviewItem::Remark { .. }
-            | PreviewItem::Value { .. }
-            | PreviewItem::Block {
-                when: When::AfterFailure,
-                ..
-            } => {}
-            PreviewItem::Block {
-                title,
-                when,
-                nodes,
-                measured_nodes,
-                last,
-                items,
-            } => {
-                let sign = if *when == When::Perhaps { "# " } else { sign };
-                let begun = lines.len();
-                match (nodes, measured_nodes) {
-                    (Some(nodes), _) if *nodes != NodeSet::default() => {
-                        for node in nodes {
-                            write_here(items, Target::Node(node), sign, hosts, lines);
-                        }
-                    }
-                    (Some(_), _) => write_here(items, Target::ThisMachine, sign, hosts, lines),
-                    (None, Some(nodes)) => {
-                        write_here(items, Target::Measured(nodes), sign, hosts, lines);
-                    }
-                    (None, None) => write_here(items, target, sign, hosts, lines),
-                }
-                if *when == When::Perhaps || nodes.as_ref().is_some_and(|nodes| *nodes != NodeSet::default())
-                {
-                    name_lines(title, last.as_deref(), begun, lines);
-                }
-            }
-        }
-    }
-}
-
-/// Puts a title before the lines from `begun` on, if there are any. They are in the order of the nodes' names, and one
-/// of them may have to be the last.
-fn name_lines(title: &str, last: Option<&str>, begun: usize, lines: &mut Vec<String>) {
-    if lines.len() > begun {
-        let order = last.map(|fact| {
-            format!("# First find out which node {fact} names, and move the lines of that node to the end.")
-        });
-        lines.splice(
-            begun..begun,
-            std::iter::once(comment(&format!("{title}:"))).chain(order),
-        );
     }
 }
 
@@ -386,37 +237,6 @@ pub(crate) struct Hosts<'p> {
 }
 
 impl Hosts<'_> {
-    /// A command with what it finds in its environment on a node; `sudo` passes nothing on.
-    pub fn in_environment(self, node: &NodeName, command: &str, as_root: Option<&str>) -> String {
-        let named = |text: &str| name_node(text, node.as_str());
-        self.surround(node, command, as_root, &named)
-    }
-
-    /// The same for a command in which `$node` belongs to the shell.
-    pub fn with_environment(self, node: &NodeName, command: &str, as_root: Option<&str>) -> String {
-        self.surround(node, command, as_root, &str::to_owned)
-    }
-
-    fn surround(
-        self,
-        node: &NodeName,
-        command: &str,
-        as_root: Option<&str>,
-        named: &dyn Fn(&str) -> String,
-    ) -> String {
-        let known = self.inventory.node(node.as_str());
-        let Some(known) = known.filter(|known| !known.environment.is_empty()) else {
-            return named(command);
-        };
-        let of_root = as_root.and_then(|text| Some((command.strip_suffix(&as_root_text(text))?, text)));
-        match of_root {
-            Some((feed, text)) => {
-                named(feed) + &as_root_text(&with_environment(&named(text), &known.environment))
-            }
-            None => with_environment(&named(command), &known.environment).into_owned(),
-        }
-    }
-
     /// The words before a command on a node, as the inventory says.
     pub fn log_in(self, node: &NodeName) -> String {
         let Some(known) = self.inventory.node(node.as_str()) else {

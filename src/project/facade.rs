@@ -11,7 +11,6 @@ use super::unguarded::warn_of_misplaced_systems;
 use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
-use crate::expand::{ExpandError, Expansion, ScriptFile, expand_plan, expand_plan_to_files};
 use crate::inventory::Revision;
 use crate::inventory::{Inventory, NodeSet};
 use crate::journal::RunFailure;
@@ -21,7 +20,7 @@ use crate::report::RunError;
 use crate::run::RunEnvironment;
 use crate::simulator::Shape;
 use crate::syntax::report_unread_blocks;
-use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script, split_comment};
+use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script};
 use crate::value::{Type, Value};
 
 /// Most problems that are drawn at once.
@@ -124,6 +123,22 @@ impl Project {
         project.texts.resumed = texts.to_vec();
         let problems = project.check_named(path, name, text)?;
         Ok((project, problems))
+    }
+
+    /// Checks the first of the `texts` that an expanded script contains. The others win over the files of their names,
+    /// because they are what was reviewed.
+    pub(crate) fn with_embedded(
+        mut self,
+        texts: &[(String, String)],
+    ) -> Result<(Project, Problems), ProjectError> {
+        let Some((name, text)) = texts.first() else {
+            return Err(ProjectError::Given("the script contains no runbook".to_owned()));
+        };
+        self.texts.is_embedded = true;
+        self.texts.journaled = texts.to_vec();
+        self.texts.edited = Vec::from_iter(texts.iter().map(|(name, text)| (name.into(), text.clone())));
+        let problems = self.check_named(Path::new(name), name, text)?;
+        Ok((self, problems))
     }
 
     /// The built-in simulated cluster, without a script.
@@ -426,27 +441,6 @@ impl Project {
         let mut plan = build_plan(program, self.inventory.clone(), given)?;
         plan.is_folder = |path| Path::new(path).is_dir();
         Ok(plan)
-    }
-
-    /// Writes a plan as a plain POSIX shell script; its head says what the runbook says of itself.
-    ///
-    /// # Errors
-    ///
-    /// [`ExpandError`] for what cannot be said in one.
-    pub fn expand(&self, plan: &Plan, expansion: Expansion) -> Result<String, ExpandError> {
-        let about = split_comment(self.main_text()).0;
-        expand_plan(plan, &self.sources, &Expansion { about, ..expansion })
-    }
-
-    /// The same as three files; see [`expand_plan_to_files`].
-    ///
-    /// # Errors
-    ///
-    /// [`ExpandError`] for what a script cannot express.
-    #[doc(hidden)]
-    pub fn expand_to_files(&self, plan: &Plan, expansion: Expansion) -> Result<[ScriptFile; 3], ExpandError> {
-        let about = split_comment(self.main_text()).0;
-        expand_plan_to_files(plan, &self.sources, &Expansion { about, ..expansion })
     }
 
     /// Draws a single finding, with the place in the script.

@@ -23,8 +23,10 @@ pub(crate) struct Texts {
     /// The texts of a run that is resumed. Its standard modules replace those of this version, because the journal
     /// finds steps by their commands.
     pub resumed: Vec<(String, String)>,
-    /// Those that somebody edits, which go before what the files say.
+    /// Those that win over the files: somebody edits them, or an expanded script contains them.
     pub edited: Vec<(PathBuf, String)>,
+    /// Whether the runbook comes from an expanded script.
+    pub is_embedded: bool,
     /// What was read of the script before, where it is read again and again.
     pub known: Option<KnownStatements>,
 }

@@ -6,14 +6,14 @@ use super::command_table::COMMANDS;
 use super::conversation::Conversation;
 use super::page::print_paged;
 use super::prompt::short_name;
-use super::session::{Done, DoneKind, Shells};
+use super::session::{Done, DoneKind};
 use super::speech::{say, write_out};
 use super::words::runbook_of;
 use crate::diagnostic::nearest;
 use crate::driver::describe_status;
 use crate::inventory::{NodeName, NodeSet};
 use crate::library::{RUNBOOKS, Shipped};
-use crate::listing::ListingRequest;
+use crate::listing::{ListingRequest, write_plain};
 use crate::messages;
 use crate::project::{Project, check_overrides, read_limit, read_overrides};
 use crate::report::neutralise_text;
@@ -120,18 +120,12 @@ impl Conversation {
         };
         let request = ListingRequest {
             plan: &plan,
-            options: &self.options(),
+            limit: self.options().limit,
             session: Some(self.session.session_state()),
-            heading: &format!("On {}", self.session.inventory().name),
             ssh_config: self.manner.connection.config.as_deref(),
         };
-        let cluster = match self.session.shells() {
-            Shells::Simulated(cluster) => Some(cluster),
-            Shells::Real { .. } => None,
-        };
-        let listed = self.session.project().list_commands(request, cluster);
-        let listing = listed.map_err(|error| error.to_string())?;
-        print_paged(&listing.map_err(|it| format!("a simulated run stops: {}", it.message))?);
+        let heading = format!("On {}", self.session.inventory().name);
+        print_paged(&write_plain(&heading, &request));
         Ok(())
     }
 

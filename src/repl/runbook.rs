@@ -73,6 +73,7 @@ impl Conversation {
             yes: self.manner.says_yes,
             named: BTreeMap::new(),
             simulated: false,
+            program: None,
         };
         let person = InTurn::new(answers, self.person.clone());
         let style = ReportStyle {

@@ -235,6 +235,7 @@ impl Conversation {
             yes: self.manner.says_yes,
             named: Default::default(),
             simulated: false,
+            program: None,
         };
         self.person.decided.set(None);
         self.person.has_skipped.set(false);

@@ -221,7 +221,6 @@ impl Executor<'_> {
     async fn ask_all(&self, context: &ExecutionContext, mut asks: Vec<Ask>) -> Vec<(Ask, Reply)> {
         // A runbook's own values are measured each time: two of them may be meant to differ.
         let may_share = context.is_deciding || self.plan.program.origin(context.span).is_standard();
-        let may_share = may_share && !self.options.stop_requested.is_like_a_script.get();
         if !may_share {
             self.reading.end();
         }

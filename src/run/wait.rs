@@ -226,9 +226,7 @@ impl Executor<'_> {
     async fn waits_ahead(&self, context: &ExecutionContext, every: Option<Duration>) -> Vec<Ahead> {
         let mut ahead = Vec::new();
         // The journal of an earlier version lacks their probes.
-        if self.plan.inventory.installation.predates(Revision::AllTakeOuts)
-            || self.options.stop_requested.is_like_a_script.get()
-        {
+        if self.plan.inventory.installation.predates(Revision::AllTakeOuts) {
             return ahead;
         }
         for next in &context.next_waits {

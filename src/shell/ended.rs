@@ -160,12 +160,6 @@ impl Ended {
             .filter(move |name| units.clone().all(|it| bare(it) != *name))
     }
 
-    /// What was started or mounted without systemd.
-    pub fn started_besides_units(&self) -> impl Iterator<Item = &str> {
-        let names = self.started.iter().map(String::as_str);
-        names.filter(|name| !name.is_empty() && self.launched.iter().all(|it| bare(it) != *name))
-    }
-
     /// Whether a unit is ended only from the next boot on.
     pub fn only_disables(&self, unit: &str) -> bool {
         self.disabled.iter().any(|it| it == bare(unit))

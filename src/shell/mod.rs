@@ -69,12 +69,12 @@ pub(crate) use background::{
     has_unawaited_output, kills_checked_pipe, pipes_into_job, reads_input_in_background,
 };
 pub(crate) use backups::{consumes_backup, find_backups};
-pub(crate) use bash::{BASH_TEXT, may_evaluate_braces, needs_bash, redirects_timed_errors};
+pub(crate) use bash::{may_evaluate_braces, needs_bash, options_of_sh, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, changes_through_client, names_client};
 pub(crate) use closed_pipes::may_cut_off_change;
 pub(crate) use disruption::{
-    Disruption, Opacity, find_disruptions, hides_action, installs, may_disturb_host, opacity, upgrades,
+    Disruption, Opacity, find_disruptions, installs, may_disturb_host, opacity, upgrades,
 };
 pub(crate) use documents::has_open_document;
 pub(crate) use echo::{echoes_data, has_doubtful_echo, has_escape};

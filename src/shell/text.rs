@@ -56,13 +56,6 @@ impl CommandText {
         self.values.push(known.filter(|words| !words.is_empty()));
     }
 
-    /// Adds a value that may be any shell code.
-    pub(crate) fn add_code(&mut self, at: Span) {
-        self.add_value(None, at);
-        let mark = self.text.pop().map(derived_mark);
-        self.text.extend(mark);
-    }
-
     /// Says what the value that is written at `at` is.
     pub(crate) fn set_value(&mut self, at: Span, words: Vec<String>) {
         let piece = self.pieces.iter().find(|piece| piece.at == at);

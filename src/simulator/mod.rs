@@ -387,11 +387,6 @@ impl SimulatedCluster {
         }
     }
 
-    /// Lets any password pass, for a run that does not read its secrets.
-    pub(crate) fn drop_password(&self) {
-        self.world.borrow_mut().settings.password.clear();
-    }
-
     /// What was done on it that it does not know.
     pub fn passed_over(&self) -> PassedOver {
         self.without_secrets(self.world.borrow().passed_over.clone())

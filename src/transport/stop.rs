@@ -13,8 +13,6 @@ pub struct StopRequest {
     /// Whether a signal has asked the program itself to end.
     is_terminated: Cell<bool>,
     terminated: Notify,
-    /// Whether the run neither shares readings nor overlaps waits.
-    pub(crate) is_like_a_script: Cell<bool>,
 }
 
 impl fmt::Debug for StopRequest {
@@ -27,12 +25,6 @@ impl fmt::Debug for StopRequest {
 }
 
 impl StopRequest {
-    /// Makes the run send the same probes as its expanded script, so that the two can be compared one by one.
-    #[doc(hidden)]
-    pub fn probe_like_a_script(&self) {
-        self.is_like_a_script.set(true);
-    }
-
     /// After SIGTERM or SIGHUP, a host that is still leaving is put back: a drain can be blocked for long.
     pub(crate) fn end_leaving(&self) {
         self.is_terminated.set(true);

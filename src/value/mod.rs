@@ -28,10 +28,7 @@ pub(crate) use placement::{Hazard, Placement, ProgramCode, names_several};
 pub(crate) use quote::{CommandKind, Echo, Privilege, StatusChecks, Transfer, name_command};
 pub use quote::{CommandLine, as_root_anywhere, as_root_text, quote, with_environment};
 pub use secret::Secret;
-pub(crate) use secret::{
-    DECODE_TEXT, has_mask, masked_secrets, note_masked_output, receive_secret, unmasked_forms,
-};
-pub(crate) use shape::{DOUBTED_SHAPES, REFUSED_SHAPES, Shape};
+pub(crate) use secret::{has_mask, masked_secrets, note_masked_output, receive_secret, unmasked_forms};
 pub(crate) use stored::StoredValue;
 pub use table::{Row, Table};
 pub use truth::Truth;

@@ -26,10 +26,10 @@ pub(super) use journal::{
 pub(super) use library::{CompletionFlags, ManFlags, ModulesFlags, NewFlags, RunbooksFlags};
 pub(super) use on::OnFlags;
 pub(super) use rehearse::RehearseFlags;
+use shared::read_timeout;
 pub(super) use shared::{
     ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, RunbookFlags, SshFlags, WindowFlags,
 };
-use shared::{read_reason, read_timeout};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -163,7 +163,7 @@ pub(super) enum Command {
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
     #[command(
-        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan etcd-rolling-restart --commands > steps.sh   ssh commands with checks; read it, then: sh steps.sh\n  quorate plan update-nodes --measure                       also evaluate guards and facts on the cluster"
+        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --measure         also evaluate guards and facts on the cluster"
     )]
     Plan(PlanFlags),
     /// Write a documentation page for a runbook: purpose, parameters, guards, plan, and what to do when it stops.
@@ -176,11 +176,14 @@ pub(super) enum Command {
         after_help = "Compares the steps, guards, services, modules and resulting plans of the two versions.\nIgnores comments and layout, and contacts no node.\nExits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
     )]
     Diff(DiffFlags),
-    /// Turn a runbook into an equivalent standalone POSIX shell script.
+    /// List a runbook as plain shell commands, in a script that quorate runs with its guards.
     #[command(
-        after_help = "Examples:\n  quorate expand update.runbook -i cluster.toml --dir update   three files, easier to review\n  quorate expand update.runbook -i cluster.toml > update.sh    one file"
+        after_help = "Examples:\n  quorate expand update.runbook > update.sh   review it, then: sh update.sh\n  quorate expand update.runbook --plain       only the commands, to type by hand"
     )]
     Expand(ExpandFlags),
+    /// Run a script that `quorate expand` wrote. The script calls this itself.
+    #[command(hide = true, override_usage = "sh SCRIPT [NAME=VALUE]... [OPTIONS]")]
+    RunExpanded(ExpandedFlags),
     /// Create a new runbook from a working template.
     #[command(after_help = "Example: quorate new restart-mds")]
     New(NewFlags),
@@ -231,7 +234,7 @@ pub(super) struct ReplFlags {
     pub lock: LockFlags,
 }
 
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub(super) struct RunFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
@@ -287,14 +290,11 @@ pub(super) enum CheckFormat {
 pub(super) struct PlanFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Print a shell script to paste or run: plain ssh commands, including the guard checks and the waits. The script stops at the first failure, or at a step that only `quorate run` can perform.
-    #[arg(long)]
-    pub commands: bool,
     /// The output format: human-readable text, JSON, or Markdown for a wiki or change request.
-    #[arg(long, value_enum, default_value = "human", conflicts_with = "commands")]
+    #[arg(long, value_enum, default_value = "human")]
     pub format: PlanFormat,
     /// Check the guards against the cluster's current state, but change nothing. Same as `run --dry-run`.
-    #[arg(long, conflicts_with_all = ["commands", "format"])]
+    #[arg(long, conflicts_with = "format")]
     pub measure: bool,
     #[command(flatten)]
     pub ssh: SshFlags,
@@ -342,27 +342,30 @@ pub(super) enum PlanFormat {
 pub(super) struct ExpandFlags {
     #[command(flatten)]
     pub runbook: RunbookFlags,
-    /// Write run.sh, guards.sh and quorate-runtime.sh to this folder. You only need to review run.sh, which is short.
-    #[arg(long, value_name = "DIR")]
-    pub dir: Option<PathBuf>,
     /// Print only the commands that a person would type, with the checks as comments. This form has no guards.
-    #[arg(long, conflicts_with_all = ["dir", "fold", "timeout", "without_lock"])]
+    #[arg(long, conflicts_with = "timeout")]
     pub plain: bool,
-    /// Generate loops instead of repeating the steps for each node.
-    #[arg(long)]
-    pub fold: bool,
     /// Work on at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,
     /// The time limit for commands that do not set one; 5m by default.
     #[arg(long, value_name = "DURATION", value_parser = read_timeout)]
     pub timeout: Option<Duration>,
-    /// Make the generated script use only this ssh configuration file.
+    /// Use only this ssh configuration file.
     #[arg(long, value_name = "FILE")]
     pub ssh_config: Option<String>,
-    /// Generate a script that does not take the maintenance lock. Your reason is recorded in the script's header.
-    #[arg(long, value_name = "WHY", value_parser = read_reason)]
-    pub without_lock: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ExpandedFlags {
+    #[command(flatten)]
+    pub run: RunFlags,
+    /// Set a parameter; NAME_file=FILE reads a secret one from a file.
+    #[arg(value_name = "NAME=VALUE")]
+    pub assignments: Vec<String>,
+    // The shell's `$0`, which is no file if the script was piped or pasted.
+    #[arg(long, hide = true)]
+    pub script: PathBuf,
 }
 
 #[derive(Debug, Args)]

@@ -30,7 +30,6 @@ pub use save::{Done, DoneKind, Saved};
 use crate::complete::Vocabulary;
 use crate::diagnostic::Problems;
 use crate::driver::{Status, measure_hosts, measure_simulated};
-use crate::expand::{ExpandError, Expansion, expand_plan};
 use crate::inventory::Inventory;
 use crate::journal::Recorder;
 use crate::library::Shipped;
@@ -183,20 +182,6 @@ impl Session {
         let arguments = values.filter(|(name, _)| parameters.iter().any(|parameter| parameter.name == *name));
         let arguments = arguments.collect();
         lay_out_plan(program, self.inventory().clone(), arguments)
-    }
-
-    /// Writes a line as plain shell.
-    ///
-    /// # Errors
-    ///
-    /// [`ExpandError`] for what cannot be said in one.
-    pub fn expand(
-        &self,
-        line: &CheckedLine,
-        plan: &Plan,
-        expansion: Expansion,
-    ) -> Result<String, ExpandError> {
-        expand_plan(plan, line.sources(), &expansion)
     }
 
     /// Carries a plan out; it is written down where `journaled` says.

@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, Write};
+use std::process::Stdio;
 use std::rc::Rc;
 
 use async_trait::async_trait;
@@ -23,6 +24,8 @@ pub struct Answers {
     pub named: BTreeMap<String, bool>,
     /// Whether the cluster is simulated.
     pub simulated: bool,
+    /// `QUORATE_ASK`: the program that gets all other questions.
+    pub program: Option<String>,
 }
 
 impl Answers {
@@ -40,7 +43,10 @@ impl Person for Answers {
             Some(true) => Answer::Yes,
             Some(false) => Answer::No,
             None if self.yes && (self.simulated || question.kind == QuestionKind::Confirm) => Answer::Yes,
-            None => Answer::Nobody,
+            None => match &self.program {
+                Some(program) => ask_program(program, question).await,
+                None => Answer::Nobody,
+            },
         }
     }
 
@@ -48,7 +54,38 @@ impl Person for Answers {
         match self.given_for(&question.name).is_some() {
             true => Some("--answer"),
             false if self.yes && (self.simulated || question.kind == QuestionKind::Confirm) => Some("--yes"),
-            false => None,
+            false => self.program.as_ref().map(|_| "QUORATE_ASK"),
+        }
+    }
+}
+
+/// Calls `PROGRAM KIND NAME NODE TEXT`. Only a clear answer from a program that succeeds lets the run continue.
+async fn ask_program(program: &str, question: &Question) -> Answer {
+    let kind = match question.kind {
+        QuestionKind::Confirm => "confirm",
+        QuestionKind::Manual => "manual",
+        QuestionKind::Outage => "outage",
+        QuestionKind::Irreversible => "irreversible",
+        // Its `no` would repeat a step whose outcome is unknown.
+        QuestionKind::Unsettled => return Answer::Nobody,
+    };
+    let node = question.node.as_ref().map_or("", NodeName::as_str);
+    let mut command = tokio::process::Command::new(program);
+    command.args([kind, &question.name, node, &question.text]);
+    command
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .kill_on_drop(true);
+    let output = async { command.spawn()?.wait_with_output().await }.await;
+    let printed = output.ok().filter(|it| it.status.success()).map(|it| it.stdout);
+    match printed.unwrap_or_default().trim_ascii() {
+        b"yes" => Answer::Yes,
+        b"no" => Answer::No,
+        b"later" => Answer::Park,
+        _ => {
+            let why = format!("QUORATE_ASK: {program} failed, or printed none of yes, no and later");
+            Terminal::new(None).tell(&why);
+            Answer::No
         }
     }
 }
@@ -298,6 +335,7 @@ mod tests {
                 yes,
                 simulated,
                 named: named.clone(),
+                program: None,
             };
             assert_eq!(ask(&answers, kind, name), expected, "{what}");
         }
