@@ -7,6 +7,7 @@ use super::commands::is_script;
 use super::item::{Content, Item};
 use super::line::{Line, Target};
 use super::walk::Walker;
+use crate::check::ServiceDefinition;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Ask, Context, Frame, Measured, Reply, describe};
 use crate::inventory::NodeSet;
@@ -249,14 +250,27 @@ impl Walker<'_> {
             return None;
         }
         self.checked.push(text.clone());
+        let probes = self.member_probes(scope, service);
+        Some(Item::new(self.step, Content::Check(text)).with_probes(probes))
+    }
+
+    /// The commands that show which members of a service are up.
+    fn member_probes(&mut self, scope: &Scope, service: &ServiceDefinition) -> Vec<Line> {
+        let key = (service.span, scope.as_root, scope.groups.key().to_owned());
+        if let Some(known) = self.member_loops.get(&key) {
+            return known.clone();
+        }
         let probes = self.first_probes(scope, |it, frame| {
             let frame = Frame::fresh(&service.module, frame.place.clone());
-            service
-                .members
-                .iter()
-                .for_each(|members| _ = it.evaluate(&frame, &members.rows));
+            if let Some(members) = &service.members {
+                _ = it.evaluate(&frame, &members.rows);
+            }
         });
-        Some(Item::new(self.step, Content::Check(text)).with_probes(probes))
+        // Asking every member is the same whoever's turn it is, and would take quadratic time to work out for each.
+        if probes.iter().any(|it| matches!(it.target, Target::Each(..))) {
+            self.member_loops.insert(key, probes.clone());
+        }
+        probes
     }
 
     /// What a run demands of a command, besides its status.

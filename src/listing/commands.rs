@@ -1,5 +1,7 @@
 //! The commands of a step, with variables of the shell for what a run measures.
 
+use std::collections::BTreeSet;
+
 use super::item::{Content, Item};
 use super::line::Line;
 use super::quoting::{expand_marks, mark, mark_quoted, mark_text, mark_words, quote_word};
@@ -24,7 +26,7 @@ pub(super) type Placeholders = Vec<(String, Spanned<Expression>)>;
 #[derive(Default)]
 struct Demands {
     /// The variables that must not be empty.
-    required: Vec<String>,
+    required: BTreeSet<String>,
     /// Whether `echo` gets a measured text. That of dash reads backslashes.
     echoes_value: bool,
 }
@@ -81,7 +83,7 @@ impl Walker<'_> {
             None => self.use_variable(scope, written, has_words),
         };
         if placement.is_some_and(|it| it.needs_text || it.needs_item || it.misreads_empty) {
-            demands.required.push(name.clone());
+            demands.required.insert(name.clone());
         }
         demands.echoes_value |= placement.is_some_and(|it| it.echo != Echo::Own);
         // Bare, it could join a name or a `>`, or be syntax in braces.

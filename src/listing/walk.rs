@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::collections::HashMap;
 
 use super::item::{Content, Item};
+use super::line::Line;
 use super::variables::{Bindings, Variables};
 use crate::check::conventions::{ON_DISTURBED, ON_FIRST_RETURN};
 use crate::check::{Origin, VerbDefinition};
@@ -31,6 +32,8 @@ pub(super) struct Walker<'p> {
     /// How many variables for hosts are in use.
     pub depth: usize,
     pub placeholder_count: Cell<u64>,
+    /// The loops over the members of a service, by its definition, whether they run as root, and the groups.
+    pub member_loops: HashMap<(Span, bool, String), Vec<Line>>,
     /// Whether a value is read from the current steps, so that a module's probes are listed, too.
     shows_probes: bool,
     /// What the variables mean where each cleanup, and each `if` around one, is written.
@@ -50,6 +53,7 @@ impl<'p> Walker<'p> {
             deferred: Vec::new(),
             depth: 0,
             placeholder_count: Cell::new(0),
+            member_loops: HashMap::new(),
             shows_probes: false,
             written: HashMap::new(),
         }
