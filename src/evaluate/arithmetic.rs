@@ -143,7 +143,7 @@ fn calculate_size(size: &Value, operator: ArithmeticOperator, other: &Value) -> 
         // `$size / 4096 * 4096` relies on whole bytes.
         (Divide, Value::Int(number)) => size / u128::try_from(*number).ok()? / 1000 * 1000,
         (Divide, _) => return (size / other.millibytes()?).try_into().ok().map(Value::Int),
-        // In two parts, as a script must do to stay exact.
+        // In two parts, so that no product overflows.
         (Multiply, _) => percent_of(size - size % 1000)? + percent_of(size % 1000)?,
         (Add, _) => size + other.millibytes()?,
         // Sizes compare in whole bytes, so two equal ones must have a difference.

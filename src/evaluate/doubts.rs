@@ -1,4 +1,4 @@
-//! Results that follow the manual, but that the data makes unlikely to be meant. `doubts.awk` does the same.
+//! Results that follow the manual, but that the data makes unlikely to be meant.
 
 use super::Context;
 use crate::check::Program;

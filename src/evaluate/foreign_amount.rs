@@ -1,4 +1,4 @@
-//! Tells whether a text that quorate cannot read may be some amount in another spelling. `may_be_amount` in awk does the same.
+//! Tells whether a text that quorate cannot read may be some amount in another spelling.
 
 use std::sync::LazyLock;
 

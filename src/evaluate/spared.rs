@@ -1,4 +1,4 @@
-//! Doubts that an item of a loop differs from the one that the loop spares. `compare.awk` does the same.
+//! Doubts that an item of a loop differs from the one that the loop spares.
 
 use crate::library::show_line;
 use crate::messages;

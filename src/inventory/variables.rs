@@ -15,7 +15,7 @@ pub(crate) fn keep_variables_shared() {
     FILLS_NODES.store(false, Ordering::Relaxed);
 }
 
-/// Ends the name that gives a variable as its file writes it. No runbook can write such a name; `table.awk` knows it.
+/// Ends the name that gives a variable as its file writes it. No runbook can write such a name.
 const AS_WRITTEN: &str = " as written";
 
 /// The name that gives `0640` for a variable that is 416 to Ansible.

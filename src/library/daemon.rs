@@ -7,7 +7,7 @@
 pub const RELAY_PROGRAM: &str = include_str!("shell/relay.sh");
 
 /// Whether a command may leave a daemon behind: it starts something, or has a `&` for the background. To be wrong costs
-/// a few milliseconds. Expanded scripts judge alike.
+/// a few milliseconds.
 pub fn may_leave_daemon(command: &str) -> bool {
     let letters = command.as_bytes();
     let is_background = |(at, letter): (usize, &u8)| {

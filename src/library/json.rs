@@ -29,7 +29,6 @@ fn read_json(value: Value, _: &FilterArguments) -> Result<Value, FilterError> {
         return refuse("json", "text", value);
     };
     let not_json = |error: serde_json::Error| FilterError::NotJson {
-        // The words of an expanded script, which has another parser.
         why: match text.trim().is_empty() {
             true => "empty input".to_owned(),
             false => error.to_string(),
@@ -46,7 +45,7 @@ fn read_json(value: Value, _: &FilterArguments) -> Result<Value, FilterError> {
     Ok(convert_json(read))
 }
 
-/// Begins a string that stands for a number. `json.awk` and `json.jq` have the same.
+/// Begins a string that stands for a number.
 const NUMBER_MARK: &str = "quorate:number:";
 
 /// The text with its fractions and huge numbers as marked strings, which the reader cannot round; `None` if it has none.

@@ -1,6 +1,6 @@
 /// The program that keeps a maintenance lock on a node: its arguments are what to do, the file, what
-/// is written there when the lock is ours, and whose text is replaced. A run and a plain script send
-/// the same one.
+/// is written there when the lock is ours, and whose text is replaced. Scripts of 0.5 carry a copy
+/// of it, so its files must keep their form.
 ///
 /// What is done is one of `look`, `take`, `renew`, `replace` and `free`, or for a
 /// host outside the set of the lock `claim` and `seize`. It prints what is there

@@ -231,7 +231,7 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
     rows
 }
 
-/// A longer line is a document, and a script would need quadratic time for it.
+/// A longer line is a document.
 const LONGEST_RECORD: usize = 4096;
 
 /// An unknown row for each line between two matches that would fit, if its amount were spelled in another way.

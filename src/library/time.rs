@@ -40,7 +40,7 @@ static SECONDS: LazyRegex = LazyRegex::new(r"^([0-9]{1,11})(?:\.[0-9]+)?$");
 static COMPACT_DATE: LazyRegex =
     LazyRegex::new(r"^(.{6}|.{8}|20..(0[1-9]|1[0-2])[0-3].[0-2].|[23].(0[1-9]|1[0-2])[0-3].[0-2].[0-5].)$");
 
-/// Narrower than what jiff parses, so that the awk form can accept exactly the same.
+/// Narrower than what jiff parses: only a whole date and time with its zone is unambiguous.
 static DATE_AND_TIME: LazyLock<Regex> = LazyLock::new(|| {
     let date = "([0-9]{4})-([0-9]{2})-([0-9]{2})";
     let time = "([0-9]{2}):([0-9]{2})(?::([0-5][0-9]|60)(?:[.,][0-9]+)?)?";

@@ -15,7 +15,7 @@ use crate::journal::fingerprint;
 
 /// With `exec`, a signal to the script reaches quorate. A shell into which the script is pasted must survive.
 const CALL: &str = r#"#!/bin/sh
-case $- in *i*) how= ;; *) how=exec ;; esac; $how quorate run-expanded /dev/fd/3 --script="$0" "$@" 3<<'END_OF_EXPANSION'
+case $- in *i*) how= ;; *) how='exec' ;; esac; $how quorate run-expanded /dev/fd/3 --script="$0" "$@" 3<<'END_OF_EXPANSION'
 "#;
 const END: &str = "END_OF_EXPANSION";
 const EXPLANATION: &str = "\

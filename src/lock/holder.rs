@@ -11,7 +11,7 @@ pub enum HolderKind {
     Run,
     /// A line at the prompt.
     Prompt,
-    /// A plain shell script.
+    /// A script that quorate 0.5 or earlier has expanded, and that takes the lock by itself.
     Script,
 }
 

@@ -246,16 +246,10 @@ pub(super) struct Builder<'a> {
 impl Plan {
     /// The same plan for a person to type. It is never run.
     pub(crate) fn by_hand(&self) -> Plan {
-        // It fails if a `by-hand-` verb calls the verb that it stands for.
-        self.laid_out_again(self.program.clone(), true)
-    }
-
-    /// Keeps its steps if the new ones cannot be laid out.
-    fn laid_out_again(&self, program: Arc<Program>, is_by_hand: bool) -> Plan {
         let (inventory, arguments) = (self.inventory.clone(), self.arguments.clone());
-        let plan = lay_out(program.clone(), inventory, arguments, is_by_hand);
+        // It fails if a `by-hand-` verb calls the verb that it stands for, and then keeps its steps.
+        let plan = lay_out(self.program.clone(), inventory, arguments, true);
         Plan {
-            program,
             is_folder: self.is_folder,
             ..plan.unwrap_or_else(|_| self.clone())
         }

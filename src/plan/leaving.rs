@@ -1,6 +1,6 @@
 //! Puts the modules' steps for a leaving host around a statement that takes it away.
 //!
-//! They become ordinary steps of the plan, so a run, a plan, a script and a rehearsal need no rules of their own.
+//! They become ordinary steps of the plan, so a run, a plan and a rehearsal need no rules of their own.
 
 use std::sync::Arc;
 

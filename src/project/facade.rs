@@ -332,12 +332,7 @@ impl Project {
         render_json(problems, &self.sources)
     }
 
-    /// Draws what went wrong in a run, with the place in the script.
-    pub fn render_failure(&self, failure: &RunFailure, style: Style) -> String {
-        self.render_failure_from(failure, None, style)
-    }
-
-    /// The same for a run in this environment: a failure inside a module points to the runbook's line first.
+    /// Draws what went wrong in a run. A failure inside a module points to the runbook's line first.
     pub(crate) fn render_run_failure(
         &self,
         failure: &RunFailure,
@@ -345,10 +340,7 @@ impl Project {
         style: Style,
     ) -> String {
         let callers = environment.callers.borrow();
-        self.render_failure_from(failure, callers.find(failure.at, failure.node.as_ref()), style)
-    }
-
-    fn render_failure_from(&self, failure: &RunFailure, caller: Option<Span>, style: Style) -> String {
+        let caller = callers.find(failure.at, failure.node.as_ref());
         let is_in_runbook = |at: &Span| {
             self.sources
                 .whole(at.start)

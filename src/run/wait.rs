@@ -334,7 +334,7 @@ impl Executor<'_> {
 
 type Ahead = (Rc<NextWait>, Holding);
 
-/// The longest pause between two looks within a `holding` time. It has whole seconds, like the clock of a script.
+/// The longest pause between two looks within a `holding` time.
 fn longest_gap(holding: Duration) -> Duration {
     Duration::from_secs(holding.as_secs() / HOLDING_PARTS).max(SHORT_INTERVAL)
 }

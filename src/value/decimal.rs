@@ -1,4 +1,4 @@
-//! Exact decimal numbers. `runtime/awk/decimal.awk` does the same in an expanded script.
+//! Exact decimal numbers.
 
 use std::cmp::Ordering;
 use std::fmt;

@@ -1,6 +1,4 @@
 //! The one comparison behind `is`, `in`, the four orders, `sort`, `min` and `max`.
-//!
-//! `runtime/awk/order.awk` does the same in an expanded script.
 
 use std::borrow::Cow;
 use std::cmp::Ordering;

@@ -1,4 +1,4 @@
-//! What a value must be like to stay text at its place in a command. `placed_words` in awk does the same.
+//! What a value must be like to stay text at its place in a command.
 
 use super::quote::has_stray_line_end;
 use super::shape::{DOUBTED_SHAPES, REFUSED_SHAPES, find_shape};

@@ -1,4 +1,4 @@
-//! The shapes of text that a command would misread. A run and an expanded script share this table.
+//! The shapes of text that a command would misread.
 
 use std::fmt::Display;
 use std::sync::OnceLock;
@@ -11,7 +11,6 @@ use crate::messages;
 pub(crate) struct Shape {
     /// Names it among the rules of a place; see `Placement::rules`.
     pub letter: char,
-    /// Must mean the same to awk.
     pub pattern: &'static str,
     pub message: fn(&dyn Display) -> String,
     compiled: OnceLock<Regex>,

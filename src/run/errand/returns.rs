@@ -31,7 +31,7 @@ pub(super) struct Returns {
     /// A verb whose block is owed, and could not be stored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unstored: Option<String>,
-    /// A script stores no blocks, so the modules must find what it has left.
+    /// A script of 0.5 or earlier stores no blocks, so the modules must find what it has left.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_of_script: bool,
 }

@@ -34,9 +34,9 @@
 //! 15. After any other change, the first host of an `on` is compared, too: `host_watch`.
 //! 16. A run does not succeed if a compared host keeps a fault that would show only later: `flaws`.
 //!
-//! The checker, the expanded script and the judge of a rehearsal keep their own versions: they work without a cluster,
-//! without quorate, or as a second opinion. `tests/differential/gate.rs` puts the same situations to all of them, and
-//! `tests/integration/run/way_back.rs` holds the run and the script to the files of a stand-in for systemd.
+//! The checker and the judge of a rehearsal keep their own versions: they work without a cluster,
+//! or as a second opinion. `tests/integration/run/gate.rs` puts the same situations to all of them, and
+//! `tests/integration/run/way_back.rs` holds the run to the files of a stand-in for systemd.
 
 pub(super) mod absence;
 mod at_risk;

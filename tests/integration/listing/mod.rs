@@ -17,7 +17,7 @@ use quorate::transport::{Answers, Io, Outcome, Purpose, Request, Transport, Tran
 use quorate::{InventoryChoice, Project, RunOptions};
 
 use self::typist::type_in;
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 use crate::support::{Finish, program};
 
 /// The runbooks that need parameters, or another cluster than their usual one.
@@ -159,6 +159,13 @@ fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
         let hosts = Vec::from_iter(project.inventory().nodes().map(|it| it.name.as_str())).join(",");
         let listing = list(&line, "");
         assert!(!listing.contains("$_"), "a private name:\n{listing}");
+        let script = program().arg("expand").args(&line).finish();
+        let length = String::from_utf8_lossy(&script.stdout).lines().count();
+        assert!(
+            (listing.lines().count()..=250).contains(&length),
+            "{runbook}: {length} lines"
+        );
+        assert!(!listing.contains(r"'\''"), "{listing}");
         let typed = type_in(&listing, &hosts);
         for act in sent.take().iter().filter(|it| !has_stand_in(it)) {
             let host = act.node.as_ref().map(ToString::to_string).unwrap_or_default();
@@ -295,13 +302,70 @@ fn real_hosts_get_their_own_commands_and_no_simulated_values() {
 }
 
 #[test]
-fn a_refused_runbook_is_not_listed() {
-    let output = program()
-        .args(words(
-            "expand --plain etcd-rolling-restart --sim=etcd_member_down",
-        ))
-        .finish();
-    assert_eq!((output.status.code(), &output.stdout[..]), (Some(4), &[][..]));
+fn a_listing_does_not_depend_on_the_state_of_a_simulated_cluster() {
+    let steps = |cluster: &str| {
+        let listing = list(&words(&format!("galera-cold-start --sim={cluster}")), "");
+        Vec::from_iter(listing.lines().skip(1)).join("\n")
+    };
+    assert!(steps("galera").contains("galera_new_cluster"));
+    assert_eq!(steps("galera"), steps("galera_down"));
+}
+
+fn list_with(inventory: &str, runbook: &str) -> String {
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("cluster.toml");
+    std::fs::write(&file, inventory).expect("it is written");
+    list(&words(&format!("- -i {}", file.display())), runbook)
+}
+
+#[test]
+fn a_check_shows_the_values_of_each_host() {
+    let inventory = r#"name = "web"
+        groups.web = "w[1-3]"
+        nodes.w1 = { environment = { HOST = "one" }, port-of-app = 1 }
+        nodes.w2 = { environment = { HOST = "two" }, port-of-app = 2 }
+        nodes.w3 = { port-of-app = 2 }"#;
+    let wanted = [
+        ("w1", "export HOST=one; ready 1"),
+        ("w2", "export HOST=two; ready 2"),
+        ("w3", "ready 2"),
+    ];
+    for runbook in [
+        r#"on web serially < run "true"; wait up to 1m until (succeeds "ready ${node.port-of-app}") >"#,
+        r#"on web in parallel < require (succeeds "ready ${node.port-of-app}") >"#,
+        r#"guard ready < check (on web in parallel < probe "ready ${node.port-of-app}" > | count) is 3 >; require ready"#,
+    ] {
+        let listing = list_with(inventory, runbook);
+        let mut typed = type_in(&listing, "w[1-3]").0;
+        typed.retain(|it| it.1.contains("ready"));
+        assert_eq!(
+            typed,
+            wanted.map(|it| (it.0.to_owned(), it.1.to_owned())),
+            "{listing}"
+        );
+    }
+}
+
+#[test]
+fn steps_that_differ_only_in_the_name_of_their_host_appear_once() {
+    let hosts = ["w1", "w2", "w10"];
+    for command in [
+        "mark $node",
+        "mark /backup/shop-$node.tgz",
+        "mark ${node}_old $node.example.com $node:80",
+        "mark w1:/data /backup/$node",
+        "mark w2:/data /backup/$node",
+        "mark 'w1 w10' $node",
+    ] {
+        let runbook = format!("on web serially < run \"{command}\" >");
+        let listing = list_with("name = 'web'\ngroups.web = 'w[1-2,10]'", &runbook);
+        assert_eq!(listing.matches("mark ").count(), 1, "{listing}");
+        let typed = type_in(&listing, "");
+        for host in hosts {
+            let wanted = command.replace("${node}", host).replace("$node", host);
+            assert_eq!(typed.on(host), [wanted], "{listing}");
+        }
+    }
 }
 
 fn list_for(host: &Host, runbook: &str) -> String {
@@ -342,7 +406,7 @@ fn typed_listing_does_what_the_runbook_says() {
             "[y][x]",
         ),
     ] {
-        let host = Host::new("dash", Way::Run);
+        let host = Host::new("dash");
         host.write("text", "a\\tb");
         let typed = Vec::from_iter(list_for(&host, runbook).lines().skip(2)).join("\n");
         host.finish(
@@ -356,7 +420,7 @@ fn typed_listing_does_what_the_runbook_says() {
 #[test]
 fn typed_listing_can_restore_what_a_copy_has_replaced() {
     for old in [Some("old"), None] {
-        let host = Host::new("dash", Way::Run);
+        let host = Host::new("dash");
         host.write("new", "new");
         old.inspect(|it| host.write("saved", it));
         let target = host.file("saved");
@@ -398,10 +462,7 @@ fn listing_drops_no_check() {
         r#"if (probe "role") is not "primary" < note "fine" > else < fail "no" >"#,
         r#"probe "role" expect=/primary/"#,
     ] {
-        let listing = list_for(
-            &Host::new("dash", Way::Run),
-            &format!(r#"on a < {check}; run "wipe" >"#),
-        );
+        let listing = list_for(&Host::new("dash"), &format!(r#"on a < {check}; run "wipe" >"#));
         assert!(
             listing
                 .lines()

@@ -1,4 +1,4 @@
-//! The script of `plan --commands` and the listing of `expand --plain` leave the files that a run leaves.
+//! The listing of `expand --plain` leaves the files that a run leaves.
 
 use std::fs;
 use std::path::Path;
@@ -19,7 +19,6 @@ ln -s ../real d/have/sub
 "#;
 const SURVEY: &str = "find d -printf '%p %y %m\\n' | sort; find d -type f | sort | xargs -d '\\n' cat";
 const RUN: &str = "quorate run a --yes";
-const SCRIPT: &str = "quorate plan a --commands >steps && sh steps";
 /// The second line of a listing ends a shell that is not interactive.
 const LISTING: &str = "quorate expand --plain a | sed 2d >steps && bash steps <value";
 
@@ -52,7 +51,7 @@ fn outcome(way: &str, steps: &str, value: &str) -> (bool, String) {
         .expect("it has a name")
         .to_string_lossy();
     // A run would take its lock there.
-    let far = if way == LISTING { "[nodes.far]" } else { "" };
+    let far = if way == RUN { "" } else { "[nodes.far]" };
     let name = name.replace('.', "-");
     let inventory = format!("name = \"typed{name}\"\n[nodes.near]\nconnection = \"local\"\n{far}");
     for (file, text) in [
@@ -71,21 +70,47 @@ fn outcome(way: &str, steps: &str, value: &str) -> (bool, String) {
 #[test]
 fn copies_leave_the_modes_and_links_of_a_run() {
     // The listing has a person check that the target of a folder is new.
-    for (step, ways) in [
-        (r#"copy "key" to "d/""#, &[SCRIPT, LISTING][..]),
-        (r#"copy "src/tool" to "d/old one/""#, &[SCRIPT, LISTING]),
-        (r#"copy "key" to "d/conf""#, &[SCRIPT, LISTING]),
-        (r#"copy "key" to "d/new" mode=0440"#, &[SCRIPT, LISTING]),
-        (r#"copy "key" to "d/new" mode='g+r'"#, &[SCRIPT, LISTING]),
-        (r#"copy "d/conf" to "d/conf""#, &[SCRIPT, LISTING]),
-        (r#"copy "src" to "d/""#, &[SCRIPT, LISTING]),
-        (r#"copy "src/" to "d/have""#, &[SCRIPT]),
+    for step in [
+        r#"copy "key" to "d/""#,
+        r#"copy "src/tool" to "d/old one/""#,
+        r#"copy "key" to "d/conf""#,
+        r#"copy "key" to "d/new" mode=0440"#,
+        r#"copy "key" to "d/new" mode='g+r'"#,
+        r#"copy "d/conf" to "d/conf""#,
+        r#"copy "src" to "d/""#,
     ] {
         let steps = format!("on near < {step} >");
         let wanted = outcome(RUN, &steps, "");
         assert!(wanted.0, "{step}");
-        for way in ways {
-            assert_eq!(outcome(way, &steps, ""), wanted, "{way}: {step}");
+        assert_eq!(outcome(LISTING, &steps, ""), wanted, "{step}");
+    }
+}
+
+#[test]
+fn quotes_need_no_escaped_apostrophe_and_survive_an_interactive_shell() {
+    let typed = r#"quorate expand --plain a >steps && ! grep -F -e "'\''" -e '$(shell_word "$(shell_word' steps &&
+        sed 's/^ *v=.*/v="a b"/' steps | HISTFILE= bash --norc -i"#;
+    for (command, by_hand) in [
+        (
+            r#"echo x | awk '{print \$1 \"!y\"}' >d/out"#,
+            r#"echo 'x!y' >d/out"#,
+        ),
+        (r#"echo 'hi!' '`a` ! b' >d/out"#, r#"echo 'hi!' '`a` ! b' >d/out"#),
+        (
+            r#"[[ -d d ]] && echo \"it's\" $v >d/out"#,
+            r#"echo "it's a b" >d/out"#,
+        ),
+        (
+            "mkdir d/$v && touch d/$v/$name",
+            r#"mkdir 'd/a b' && touch "d/a b/o'clock""#,
+        ),
+    ] {
+        let wanted = outcome(by_hand, "", "");
+        for place in ["locally", "on far", "on far, as root"] {
+            let steps = format!(
+                r#"param name: string = "o'clock"; {place} < let v = probe "measure"; run "{command}" >"#
+            );
+            assert_eq!(outcome(typed, &steps, ""), wanted, "{steps}");
         }
     }
 }

@@ -57,6 +57,7 @@ pub fn type_in(listing: &str, hosts: &str) -> Typed {
     let turns = pattern(r"^(node|peer\w*)=(\S+)  # .* (\S+)$");
     let question = pattern(r"^read -rs? (\w+)");
     let only = pattern(r"^# only for (\S+):$");
+    let probe_for = pattern(r"^(.*)  # only for (\S+)(  # .*)?$");
     let by_hand = pattern(r"^# by hand on (\S+): (.*)");
     // For each open block: the least indentation inside it, its end, and its variable for a host.
     let mut open: Vec<(usize, &str, Option<String>)> = Vec::new();
@@ -82,6 +83,14 @@ pub fn type_in(listing: &str, hosts: &str) -> Typed {
             let variable = variable.expect("it is about a host");
             script += &format!("case ${variable} in {}) :", names(&found[1]).replace(' ', "|"));
             open.push((indent + 1, ";; esac\n", None));
+        } else if let Some(found) = probe_for.captures(text) {
+            let variable = open.iter().rev().find_map(|it| it.2.as_ref());
+            let (variable, hosts) = (variable.expect("it is about a host"), names(&found[2]));
+            script += &format!(
+                "case ${variable} in {}) {} ;; esac",
+                hosts.replace(' ', "|"),
+                &found[1]
+            );
         } else if let Some(found) = by_hand.captures(text) {
             let title = found[2]
                 .replace('\\', "\\\\")
