@@ -49,6 +49,7 @@ impl Case {
             simulated: true,
             yes: line.has("--yes"),
             named: line.answers.clone(),
+            ..Answers::default()
         };
         let choice = InventoryChoice::Simulated(line.shape.clone());
         let runbook = root().join(&line.runbook);

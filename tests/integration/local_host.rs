@@ -1,4 +1,4 @@
-//! A host with local connections and real shells, for a run and for an expanded script.
+//! A host with local connections and real shells.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -18,17 +18,10 @@ nodes.b = { connection = "local", role = "web", wave = 1, port = 81, data = "/sr
 nodes.c = { connection = "local", role = "db", wave = 2, data = "" }
 "#;
 
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub enum Way {
-    Run,
-    Script,
-}
-
 /// A folder in which `locally` runs its commands.
 pub struct Host {
     folder: tempfile::TempDir,
     path: String,
-    pub way: Way,
 }
 
 fn find_program(name: &str) -> PathBuf {
@@ -40,13 +33,13 @@ fn find_program(name: &str) -> PathBuf {
 }
 
 impl Host {
-    pub fn new(shell: &str, way: Way) -> Host {
+    pub fn new(shell: &str) -> Host {
         let folder = tempfile::tempdir().expect("there is a temporary folder");
         let bin = folder.path().join("bin");
         fs::create_dir(&bin).expect("the folder is writable");
         symlink(find_program(shell), bin.join("sh")).expect("the folder is writable");
         let path = format!("{}:{}", bin.display(), crate::support::path_without_ports());
-        let host = Host { folder, path, way };
+        let host = Host { folder, path };
         let name = host.cluster_name();
         host.write("cluster.toml", &format!("name = \"{name}\"\n{NODES}"));
         for (name, text) in [
@@ -68,11 +61,8 @@ impl Host {
         format!("c{}", folder.to_string_lossy().replace('.', ""))
     }
 
-    pub fn all() -> impl Iterator<Item = (String, Host)> {
-        let pairs = SHELLS
-            .into_iter()
-            .flat_map(|shell| [Way::Run, Way::Script].map(|way| (shell, way)));
-        pairs.map(|(shell, way)| (format!("{shell} {way:?}"), Host::new(shell, way)))
+    pub fn all() -> impl Iterator<Item = (&'static str, Host)> {
+        SHELLS.into_iter().map(|shell| (shell, Host::new(shell)))
     }
 
     pub fn replace_program(&self, name: &str, by: &str) {
@@ -109,31 +99,10 @@ impl Host {
 
     pub fn run_whole(&self, runbook: &str, given: &[&str]) -> Output {
         self.write("it.runbook", runbook);
-        let first = if self.way == Way::Run { "run" } else { "expand" };
-        let mut arguments = vec![first, "it.runbook"];
-        if self.way == Way::Run {
-            self.remove_notices();
-            arguments.extend(given.iter().flat_map(|it| ["--set", it]));
-            return self.finish(program(), &arguments);
-        }
-        arguments.push("--without-lock=only this test uses the folder");
-        let expanded = self.finish(program(), &arguments);
-        if !expanded.status.success() {
-            return expanded;
-        }
-        self.write("script", &String::from_utf8_lossy(&expanded.stdout));
-        let sign = if runbook.contains(": secret") {
-            "_file="
-        } else {
-            "=@"
-        };
-        let given = Vec::from_iter(given.iter().map(|it| it.replace("=@", sign)));
-        let mut script = Command::new("dash");
-        script
-            .arg("script")
-            .args(given)
-            .stdin(std::process::Stdio::null());
-        self.finish(script, &[])
+        self.remove_notices();
+        let mut arguments = vec!["run", "it.runbook"];
+        arguments.extend(given.iter().flat_map(|it| ["--set", it]));
+        self.finish(program(), &arguments)
     }
 
     pub fn run(&self, block: &str) -> Output {

@@ -5,7 +5,6 @@
 
 mod check;
 mod cli;
-mod expand;
 mod inventory;
 mod journal;
 mod library;

@@ -58,7 +58,7 @@ impl Host {
         }
         let options = format!(
             "Port {PORT}\nListenAddress {}\nAuthorizedKeysFile {site}/user.pub\n\
-             # The default exchange takes 0.1s for each command of a script; tests/ssh covers it.\n\
+             # The default exchange takes 0.1s for each connection; tests/ssh covers it.\n\
              KexAlgorithms curve25519-sha256\n\
              SetEnv {environment}",
             self.address

@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -16,27 +16,17 @@ use crate::support::sshd::kill;
 /// How long anything may take to happen on a machine that does much else.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A script makes a connection of its own for each of its commands, which takes a while.
-const SCRIPT_LEASE: &str = "8s";
+/// A lease that outlasts the start of other runs on a busy machine.
+const LONG_LEASE: &str = "8s";
 
 /// The tests of the lock.
 pub fn trials() -> Vec<Trial> {
     let mut trials = vec![
-        Trial::test("locked::a_script_and_a_run_see_each_other", script_and_run),
-        Trial::test("locked::a_script_takes_over_as_a_run_does", script_takes_over),
         Trial::test("locked::too_few_nodes_are_a_degraded_lock", degraded),
-        Trial::test(
-            "locked::a_script_that_is_broken_off_undoes_its_take_over",
-            script_broken_off,
-        ),
-        Trial::test(
-            "locked::script_renews_only_with_a_majority",
-            script_loses_its_majority,
-        ),
-        Trial::test("locked::two_scripts_at_once", two_scripts),
+        Trial::test("locked::a_run_renews_only_with_a_majority", loses_its_majority),
+        Trial::test("locked::two_runs_at_once", two_runs),
         Trial::test("locked::another_name_hides_nobody", another_name),
         Trial::test("locked::lock_covers_every_changed_host", changed_hosts),
-        Trial::test("locked::a_script_is_clean", script_is_clean),
         Trial::test("locked::etcd::a_name_and_a_password_open_it", password),
     ];
     for (place, is_etcd) in [("nodes", false), ("etcd", true)] {
@@ -49,10 +39,11 @@ pub fn trials() -> Vec<Trial> {
             on("the_second_is_refused", the_second_is_refused),
             on("a_killed_run_is_taken_over_with_a_reason", killed),
             on("a_run_that_slept_stops", slept),
+            on("a_script_and_a_run_see_each_other", script_and_run),
         ]);
         trials.push(Trial::test(
             format!("locked::{place}::a_run_that_is_broken_off_undoes_its_take_over"),
-            move || run_broken_off(&Yard::open(is_etcd, SCRIPT_LEASE)),
+            move || broken_off(&Yard::open(is_etcd, LONG_LEASE)),
         ));
     }
     trials
@@ -162,16 +153,6 @@ impl Yard {
             assert!(began.elapsed() < PATIENCE, "{}", ran.said);
         }
     }
-
-    /// Expands the short or the long runbook, and gives the command that carries the script out.
-    fn script(&self, runbook: &Path, shell: &str) -> Command {
-        // The two forms switch the lock on in different ways, so one shell gets the other form.
-        let script = match shell {
-            "bash" => self.site.expand_to_folder(runbook),
-            _ => self.site.expand(runbook),
-        };
-        self.site.script(shell, &script)
-    }
 }
 
 impl Drop for Yard {
@@ -268,29 +249,9 @@ fn slept(yard: &Yard) -> Result<(), Failed> {
     Ok(())
 }
 
-fn run_broken_off(yard: &Yard) -> Result<(), Failed> {
-    let command = || yard.site.command(&yard.short(), &["--take-over", "it is asleep"]);
-    broken_off(yard, &command)
-}
-
-fn script_broken_off() -> Result<(), Failed> {
-    for shell in ["dash", "bash", "busybox sh"] {
-        let yard = Yard::open(false, SCRIPT_LEASE);
-        let command = || {
-            let mut command = yard.script(&yard.short(), shell);
-            command.env("QUORATE_TAKE_OVER", "it is asleep");
-            std::os::unix::process::CommandExt::process_group(&mut command, 0);
-            command
-        };
-        broken_off(&yard, &command)?;
-    }
-    Ok(())
-}
-
 /// A run sleeps; one that takes its lock over is interrupted in its wait, and another one killed.
-fn broken_off(yard: &Yard, taker: &dyn Fn() -> Command) -> Result<(), Failed> {
-    // Expanding a script takes time, and the sleeper's lease must not run out meanwhile.
-    let mut taker = taker();
+fn broken_off(yard: &Yard) -> Result<(), Failed> {
+    let mut taker = yard.site.command(&yard.short(), &["--take-over", "it is asleep"]);
     let first = yard.start_long(&[]);
     first.send("STOP");
     let mut begin = || -> Result<Child, Failed> {
@@ -329,61 +290,26 @@ fn broken_off(yard: &Yard, taker: &dyn Fn() -> Command) -> Result<(), Failed> {
     Ok(())
 }
 
-fn script_and_run() -> Result<(), Failed> {
-    for shell in ["dash", "bash", "busybox sh"] {
-        let yard = Yard::open(false, SCRIPT_LEASE);
-        let first = yard.start_long(&["--reason", "slot 3 is dying"]);
-        let refused = read_end(yard.script(&yard.short(), shell).output()?);
-        assert_eq!(refused.code, 7, "{shell}: {}", refused.said);
-        let told = yard.run(&[]);
-        assert_eq!(told.code, 7, "{shell}: {}", told.said);
-        for part in [
-            "is locked for maintenance by ",
-            "  runbook:  ",
-            "  run:  ",
-            "  reason:  ",
-            "  since:  ",
-            "  held on:  ",
-        ] {
-            let line = |ran: &Ran| {
-                let mut lines = ran
-                    .said
-                    .lines()
-                    .map(|line| line.trim_start_matches([' ', '│', '×', '╰', '─', '▶']));
-                let found = lines.find(|line| line.contains(part.trim_start()));
-                found
-                    .unwrap_or_else(|| panic!("{shell}: no `{part}` in {}", ran.said))
-                    .to_owned()
-            };
-            assert_eq!(line(&refused), line(&told), "{shell}");
-        }
-        assert!(!yard.mark("other").exists(), "{shell}");
-        yard.let_go();
-        let ended = first.end();
-        assert_eq!(ended.code, 0, "{shell}: {}", ended.said);
-        fs::remove_file(yard.mark("go"))?;
-        fs::remove_file(yard.mark("begun"))?;
+fn script_and_run(yard: &Yard) -> Result<(), Failed> {
+    let (mut short, mut long) = (yard.site.script(&yard.short()), yard.site.script(&yard.long()));
+    let first = yard.start_long(&[]);
+    let refused = read_end(short.output()?);
+    assert_eq!(refused.code, 7, "{}", refused.said);
+    yard.let_go();
+    let ended = first.end();
+    assert_eq!(ended.code, 0, "{}", ended.said);
+    fs::remove_file(yard.mark("go"))?;
+    fs::remove_file(yard.mark("begun"))?;
 
-        let mut command = yard.script(&yard.long(), shell);
-        command.env("QUORATE_REASON", "slot 4 is dying");
-        let script = yard.start(command);
-        let refused = yard.run(&[]);
-        assert_eq!(refused.code, 7, "{shell}: {}", refused.said);
-        assert!(
-            refused.said.contains("reason:   slot 4 is dying"),
-            "{shell}: {}",
-            refused.said
-        );
-        assert!(
-            !refused.said.contains("quorate resume"),
-            "{shell}: {}",
-            refused.said
-        );
-        yard.let_go();
-        let ended = script.end();
-        assert_eq!(ended.code, 0, "{shell}: {}", ended.said);
-        let after = yard.run(&[]);
-        assert_eq!(after.code, 0, "{shell}: {}", after.said);
+    long.env("QUORATE_REASON", "slot 4 is dying");
+    let script = yard.start(long);
+    let refused = yard.run(&[]);
+    assert_eq!(refused.code, 7, "{}", refused.said);
+    assert!(refused.said.contains("slot 4 is dying"), "{}", refused.said);
+    assert!(!yard.mark("other").exists());
+    yard.let_go();
+    for ran in [script.end(), yard.run(&[])] {
+        assert_eq!(ran.code, 0, "{}", ran.said);
     }
     Ok(())
 }
@@ -421,55 +347,9 @@ fn password() -> Result<(), Failed> {
     Ok(())
 }
 
-/// The other parts of a script are looked at with the runbooks that use them.
-fn script_is_clean() -> Result<(), Failed> {
-    let yard = Yard::open(false, SCRIPT_LEASE);
-    let script = yard.site.expand(&yard.short());
-    let output = Command::new("shellcheck")
-        .args(["-s", "sh", "-e", "SC2317"])
-        .arg(script)
-        .output()?;
-    let found = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{found}");
-    Ok(())
-}
-
-fn script_takes_over() -> Result<(), Failed> {
-    for shell in ["dash", "bash", "busybox sh"] {
-        let yard = Yard::open(false, SCRIPT_LEASE);
-        // A script that sleeps; another one takes its lock, and gives it back.
-        let mut command = yard.script(&yard.long(), shell);
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
-        let first = yard.start(command);
-        let all = format!("-{}", first.child.id());
-        let send = |signal: &str| Command::new("kill").args(["-s", signal, "--", &all]).status();
-        send("STOP")?;
-        let mut second = yard.script(&yard.short(), shell);
-        let over = read_end(second.env("QUORATE_TAKE_OVER", "it is asleep").output()?);
-        assert_eq!(over.code, 0, "{shell}: {}", over.said);
-        yard.let_go();
-        send("CONT")?;
-        let ended = first.end();
-        assert_eq!(
-            ended.code, 7,
-            "{shell}: {}\nthe other one: {}",
-            ended.said, over.said
-        );
-        assert!(
-            ended.said.contains("was lost, so the run is stopping"),
-            "{shell}: {}",
-            ended.said
-        );
-        assert!(!yard.mark("second").exists(), "{shell}");
-        let after = yard.run(&[]);
-        assert_eq!(after.code, 0, "{shell}: {}", after.said);
-    }
-    Ok(())
-}
-
-fn script_loses_its_majority() -> Result<(), Failed> {
-    let yard = Yard::open(false, SCRIPT_LEASE);
-    let first = yard.start(yard.script(&yard.long(), "dash"));
+fn loses_its_majority() -> Result<(), Failed> {
+    let yard = Yard::open(false, LONG_LEASE);
+    let first = yard.start_long(&[]);
     let record = |host: &str| yard.site.host(host).folder.join("tmp/quorate-lock-pcs1");
     let began = Instant::now();
     // A renewal in flight may still see a majority and restore one record. A holder that has lost removes the last one.
@@ -489,57 +369,47 @@ fn script_loses_its_majority() -> Result<(), Failed> {
 
 /// Two inventories keep their locks on different nodes, and both change n1.
 fn changed_hosts() -> Result<(), Failed> {
-    for is_script in [false, true] {
-        let yard = Yard::open(false, SCRIPT_LEASE);
-        let file = yard.mark("cluster.toml");
-        let text = fs::read_to_string(&file)?;
-        let with_lock_on =
-            |node: &str| text.replace("[groups]\n", &format!("[groups]\nquorate_lock = \"{node}\"\n"));
-        fs::write(&file, with_lock_on("n2"))?;
-        let first = match is_script {
-            true => yard.start(yard.script(&yard.long(), "dash")),
-            false => yard.start_long(&[]),
-        };
-        fs::write(&file, with_lock_on("n3").replace("\"pcs1\"", "\"storage\""))?;
-        let other = yard.write(
-            "n1.runbook",
-            &format!("on n1 < run \"touch {}\" >", yard.mark("other").display()),
-        );
-        let attempt = || match is_script {
-            true => Ok(yard.site.run(&other, &[])),
-            false => yard.script(&other, "dash").output().map(read_end),
-        };
-        let refused = attempt()?;
-        assert_eq!(refused.code, 7, "{}", refused.said);
-        assert!(
-            refused.said.contains("replace-disk") && !yard.mark("other").exists(),
-            "{}",
-            refused.said
-        );
-        yard.let_go();
-        for ran in [first.end(), attempt()?] {
-            assert_eq!(ran.code, 0, "{}", ran.said);
-        }
+    let yard = Yard::open(false, LONG_LEASE);
+    let file = yard.mark("cluster.toml");
+    let text = fs::read_to_string(&file)?;
+    let with_lock_on =
+        |node: &str| text.replace("[groups]\n", &format!("[groups]\nquorate_lock = \"{node}\"\n"));
+    fs::write(&file, with_lock_on("n2"))?;
+    let first = yard.start_long(&[]);
+    fs::write(&file, with_lock_on("n3").replace("\"pcs1\"", "\"storage\""))?;
+    let other = yard.write(
+        "n1.runbook",
+        &format!("on n1 < run \"touch {}\" >", yard.mark("other").display()),
+    );
+    let attempt = || yard.site.run(&other, &[]);
+    let refused = attempt();
+    assert_eq!(refused.code, 7, "{}", refused.said);
+    assert!(
+        refused.said.contains("replace-disk") && !yard.mark("other").exists(),
+        "{}",
+        refused.said
+    );
+    yard.let_go();
+    for ran in [first.end(), attempt()] {
+        assert_eq!(ran.code, 0, "{}", ran.said);
     }
     Ok(())
 }
 
 /// Two inventories call the same hosts by two names of a cluster.
 fn another_name() -> Result<(), Failed> {
-    let yard = Yard::open(false, SCRIPT_LEASE);
+    let yard = Yard::open(false, LONG_LEASE);
     let first = yard.start_long(&[]);
     let file = yard.mark("cluster.toml");
     let other = fs::read_to_string(&file)?.replace("\"pcs1\"", "\"storage\"");
     fs::write(&file, other)?;
-    let by_script = read_end(yard.script(&yard.short(), "dash").output()?);
-    for refused in [yard.run(&[]), by_script] {
-        assert_eq!(refused.code, 7, "{}", refused.said);
-        assert!(
-            refused.said.contains("under the cluster name pcs1 (same nodes)"),
-            "{}",
-            refused.said
-        );
-    }
+    let refused = yard.run(&[]);
+    assert_eq!(refused.code, 7, "{}", refused.said);
+    assert!(
+        refused.said.contains("under the cluster name pcs1 (same nodes)"),
+        "{}",
+        refused.said
+    );
     let over = yard.run(&["--take-over", "it is asleep"]);
     assert_eq!(over.code, 0, "{}", over.said);
     yard.let_go();
@@ -549,15 +419,15 @@ fn another_name() -> Result<(), Failed> {
     Ok(())
 }
 
-fn two_scripts() -> Result<(), Failed> {
-    let yard = Yard::open(false, SCRIPT_LEASE);
-    let scripts = ["dash", "bash"].map(|shell| {
-        let mut command = yard.script(&yard.short(), shell);
-        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()
-    });
+fn two_runs() -> Result<(), Failed> {
+    let yard = Yard::open(false, LONG_LEASE);
+    let short = yard.short();
+    let runs = [(); 2]
+        .map(|()| yard.site.command(&short, &[]))
+        .map(|mut command| command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn());
     let mut codes = Vec::new();
-    for script in scripts {
-        let ran = read_end(script?.wait_with_output()?);
+    for run in runs {
+        let ran = read_end(run?.wait_with_output()?);
         assert!(
             ran.code == 0 || ran.said.contains("is locked for maintenance by"),
             "{}",
@@ -572,7 +442,7 @@ fn two_scripts() -> Result<(), Failed> {
 }
 
 fn degraded() -> Result<(), Failed> {
-    let mut yard = Yard::open(false, SCRIPT_LEASE);
+    let mut yard = Yard::open(false, LONG_LEASE);
     for host in [0, 2] {
         yard.site.hosts[host].switch_off();
     }
@@ -585,21 +455,7 @@ fn degraded() -> Result<(), Failed> {
     ] {
         assert!(refused.said.contains(words), "no `{words}` in {}", refused.said);
     }
-    let mut script = yard.script(&yard.short(), "dash");
-    let refused = read_end(script.output()?);
-    assert_eq!(refused.code, 7, "{}", refused.said);
-    assert!(
-        refused.said.contains("1 of 3 lock nodes answered"),
-        "{}",
-        refused.said
-    );
     let taken = yard.run(&["--degraded-lock", "two racks are dark"]);
-    assert_eq!(taken.code, 0, "{}", taken.said);
-    let taken = read_end(
-        script
-            .env("QUORATE_DEGRADED_LOCK", "two racks are dark")
-            .output()?,
-    );
     assert_eq!(taken.code, 0, "{}", taken.said);
     Ok(())
 }

@@ -5,7 +5,6 @@
 //! the programs of the hosts pass on what they are called with: under their names this executable is
 //! such a program.
 
-#[path = "../differential/asking.rs"]
 mod asking;
 mod etcd;
 mod host;
@@ -18,7 +17,6 @@ mod standing;
 mod storage;
 #[path = "../support/mod.rs"]
 mod support;
-#[path = "../differential/wire.rs"]
 mod wire;
 mod writer;
 

@@ -7,7 +7,7 @@ use std::path::Path;
 use quorate::value::quote;
 
 use crate::asking::{ask_test, pass_on, reach_test, read_input};
-use crate::wire::{Reply, Wish};
+use crate::wire::{Call, Reply};
 
 /// The variable that says on which host a program runs.
 pub const NODE: &str = "QUORATE_TEST_NODE";
@@ -63,8 +63,8 @@ fn pass_to_cluster(name: &str, words: &[String]) -> Result<i32, String> {
     let quoted = words.iter().map(|word| format!(" {}", quote(word)));
     let reply = ask_test(
         reach_test()?,
-        Wish::CarryOut {
-            node: Some(std::env::var(NODE).map_err(|why| why.to_string())?),
+        &Call {
+            node: std::env::var(NODE).map_err(|why| why.to_string())?,
             command: format!("{name}{}", quoted.collect::<String>()),
             input: read_input()?,
             limit_ms: UNLIMITED_MS,

@@ -122,13 +122,10 @@ fn count_with_a_learner() -> Result<(), Failed> {
     refuse(&etcd, runbook, sentence)
 }
 
-/// Both the program and the expanded script must refuse in these words.
+/// The program must refuse in these words.
 fn refuse(etcd: &Etcd, runbook: &str, sentence: &str) -> Result<(), Failed> {
-    let run = etcd.site.run_lines(runbook);
-    let expanded = etcd.site.run_expanded(runbook);
-    for (what, ran) in [("run", run), ("expanded", expanded)] {
-        assert_eq!(ran.code, 4, "{what}: {}", ran.said);
-        assert!(ran.said.contains(sentence), "{what}: {}", ran.said);
-    }
+    let ran = etcd.site.run_lines(runbook);
+    assert_eq!(ran.code, 4, "{}", ran.said);
+    assert!(ran.said.contains(sentence), "{}", ran.said);
     Ok(())
 }

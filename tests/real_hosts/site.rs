@@ -7,9 +7,9 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use tempfile::TempDir;
 
-use crate::host::{Host, PORT, write_program};
-use crate::support::program;
+use crate::host::{Host, PORT};
 use crate::support::sshd::{as_root, make_key, run};
+use crate::support::{path_with_program, program};
 
 /// How many hosts this process has had: each has an address of its own.
 static HOSTS: AtomicU32 = AtomicU32::new(0);
@@ -125,57 +125,15 @@ impl Site {
         self.run(&file, &[])
     }
 
-    /// Expands a runbook of these lines, and carries the plain shell script out.
-    pub fn run_expanded(&self, lines: &str) -> Ran {
-        let runbook = self.at().join("test.runbook");
-        fs::write(&runbook, lines).expect("it can be written");
-        let output = self.script("sh", &self.expand(&runbook)).output();
-        read_end(output.expect("there is a shell"))
-    }
-
-    /// Expands a runbook; the file of the plain shell script.
-    pub fn expand(&self, runbook: &Path) -> PathBuf {
+    /// Expands a runbook, and gives the command that starts its script.
+    pub fn script(&self, runbook: &Path) -> Command {
         let script = runbook.with_extension("sh");
-        let expanded = run(program()
-            .arg("expand")
-            .arg(runbook)
-            .arg("-i")
-            .arg(self.at().join("cluster.toml")));
-        fs::write(&script, expanded).expect("it can be written");
-        script
-    }
-
-    /// Expands a runbook into a folder; the file to start.
-    pub fn expand_to_folder(&self, runbook: &Path) -> PathBuf {
-        let folder = runbook.with_extension("expanded");
-        run(program()
-            .arg("expand")
-            .arg(runbook)
-            .arg("-i")
-            .arg(self.at().join("cluster.toml"))
-            .arg("--dir")
-            .arg(&folder));
-        folder.join("run.sh")
-    }
-
-    /// The command that carries a plain script out.
-    pub fn script(&self, shell: &str, script: &Path) -> Command {
-        // It asks for the client by its name, and gets one with the configuration of the site.
-        let programs = self.at().join("programs");
-        let configuration = self.write_configuration();
-        let client = format!(
-            "#!/bin/sh\nexec /usr/bin/ssh -F {} \"$@\"\n",
-            configuration.display()
-        );
-        fs::create_dir_all(&programs).expect("a folder can be made");
-        write_program(&programs.join("ssh"), &client);
-        let path = std::env::var("PATH").unwrap_or_default();
-        let mut words = shell.split(' ');
-        let mut command = Command::new(words.next().expect("a shell has a name"));
+        fs::write(&script, run(&mut self.quorate("expand", runbook, &[]))).expect("it can be written");
+        let mut command = Command::new("sh");
         command
-            .args(words)
             .arg(script)
-            .env("PATH", format!("{}:{path}", programs.display()))
+            .env("PATH", path_with_program())
+            .env("QUORATE_JOURNAL", self.at().join("journal"))
             .stdin(Stdio::null());
         command
     }

@@ -28,7 +28,7 @@ use crate::host::write_program;
 use crate::program::{NODE, install};
 use crate::site::Site;
 use crate::standing::{CountingTransport, StandingClock};
-use crate::wire::{Call, Reply, SOCKET, Wish};
+use crate::wire::{Call, Reply, SOCKET};
 
 /// How long a run may really take.
 const PATIENCE: Duration = Duration::from_secs(300);
@@ -106,8 +106,8 @@ pub fn run_on_hosts(plan: &Plan, shape: Shape) -> Result<Done, String> {
 fn person_at(cluster: &SimulatedCluster) -> SimulatedPerson {
     cluster.person(Box::new(Answers {
         yes: true,
-        named: BTreeMap::new(),
         simulated: true,
+        ..Answers::default()
     }))
 }
 
@@ -204,17 +204,13 @@ impl Hosts {
     async fn answer(&self, mut stream: UnixStream) -> std::io::Result<()> {
         let mut line = String::new();
         BufReader::new(&mut stream).read_line(&mut line).await?;
-        let call: Call = serde_json::from_str(&line)?;
-        let Wish::CarryOut {
+        let Call {
             node,
             command,
             input,
             limit_ms,
-        } = call.wish
-        else {
-            return Err(std::io::Error::other("no program of a host wants that"));
-        };
-        let node = node.as_deref().map(NodeName::from);
+        } = serde_json::from_str(&line)?;
+        let node = Some(NodeName::from(node.as_str()));
         let (command, limit) = (CommandLine::from_quoted(command), Duration::from_millis(limit_ms));
         let request = Request {
             input: (!input.is_empty()).then(|| Secret::new(input).into()),

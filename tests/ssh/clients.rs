@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::program::{expand, run_script};
+use crate::program::run_script;
 use crate::server::Server;
 use crate::support::{PROGRAM, program};
 
@@ -113,12 +113,6 @@ fn a_forwarded_port_that_is_taken_costs_nothing() {
     let script = "on 127.0.0.1 < run \"true\" >";
     let (code, said) = run_script(&server, &config, script, &[]);
     assert_eq!(code, 0, "{said}");
-    let ran = Command::new("sh")
-        .arg(expand(&server, &[]))
-        .stdin(Stdio::null())
-        .output()
-        .expect("it starts");
-    assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stdout));
 }
 
 /// Each host takes an open file, and the usual limit is 1,024.
@@ -175,25 +169,12 @@ fn the_inventory_sets_the_environment() {
             "{words:?}: {}",
             String::from_utf8_lossy(&output.stderr)
         );
-        output.stdout
     };
     let seen = || fs::read_to_string(&left).expect("it is there");
     quorate(&["run"]);
     assert_eq!(seen(), expected, "a run");
     quorate(&["run", "--ssh", "openssh"]);
     assert_eq!(seen(), expected, "a run by `ssh`");
-    for words in [&["expand", "--without-lock", "test"][..], &["plan", "--commands"]] {
-        let text = server.at().join("env.sh");
-        fs::write(&text, quorate(words)).expect("it can be written");
-        let ran = Command::new("sh").arg(&text).stdin(Stdio::null()).output();
-        let ran = ran.expect("it starts");
-        assert!(
-            ran.status.success(),
-            "{words:?}: {}",
-            String::from_utf8_lossy(&ran.stdout)
-        );
-        assert_eq!(seen(), expected, "{words:?}");
-    }
 }
 
 /// The run that is to make room cannot write the lock either.

@@ -3,14 +3,14 @@
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use crate::outcomes::DIE;
 use crate::server::Server;
+use crate::support::program;
 use crate::support::sshd::free_port;
-use crate::support::{Finish, program};
 
 /// Runs a script on `127.0.0.[1-3]` of a server; the exit code, and both streams.
 pub fn run_script(server: &Server, config: &str, script: &str, flags: &[&str]) -> (i32, String) {
@@ -185,57 +185,48 @@ fn processes_with(file: &Path) -> Vec<String> {
     lines.filter(|line| line.contains(&file)).collect()
 }
 
-/// The lines of `quorate plan --commands`, copied into a shell, leave the same files as a run.
+/// The layers are ssh, the login shell, sudo and its shell.
 #[test]
-fn lines_of_a_plan_do_what_a_run_does() {
+fn a_value_is_one_word_through_all_layers() {
     let server = Server::start("");
-    let (inventory, file) = (server.at().join("cluster.toml"), server.at().join("test.runbook"));
-    let nodes = "name = \"lines\"\n[groups]\nall = \"127.0.0.[1-3]\"\n";
-    fs::write(&inventory, nodes).expect("it can be written");
     let left = server.at().join("left");
-    let script = "param folder: path\n\
-                  on all serially <\n  run \"mkdir -p $folder/$node\"\n  \
-                  run \"cat > $folder/$node/'it is here'\" input=\"two\\nlines of 'text'\"\n  \
-                  for word in [a \"b c\" '\\$x!'] < run \"echo $word >> $folder/$node/words && echo end >> $folder/$node/words\" >\n  \
-                  finally < run \"pwd > $folder/$node/where\" >\n>\n";
-    fs::write(&file, script).expect("it can be written");
-    let config = server.configure("");
-    let open_folder = || {
-        fs::create_dir(&left).expect("a folder");
-        fs::set_permissions(&left, fs::Permissions::from_mode(0o777)).expect("all may write there");
-    };
-    open_folder();
-    let quorate = |words: &[&str]| {
-        let mut command = program();
-        command.args(words).arg(&file).arg("-i").arg(&inventory);
-        command.arg("--ssh-config").arg(&config);
-        command.arg("--set").arg(format!("folder={}", left.display()));
-        command.env("XDG_STATE_HOME", server.at().join("state"));
-        let output = command.stdin(Stdio::null()).output().expect("it starts");
-        let errors = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{errors}");
-        output.stdout
-    };
-    let files = || {
-        let list =
-            "cd \"$0\" && find . -type f | sort | while read -r file; do echo \"$file\"; cat \"$file\"; done";
-        let output = Command::new("sh").args(["-c", list]).arg(&left).output();
-        let text = output.expect("it starts").stdout;
-        fs::remove_dir_all(&left).expect("it is there");
-        open_folder();
-        String::from_utf8(text).expect("it is text")
-    };
-    quorate(&["run"]);
-    let by_run = files();
-    assert!(
-        by_run.contains("./127.0.0.3/it is here\ntwo\nlines of 'text'"),
-        "{by_run}"
+    fs::create_dir(&left).expect("a folder");
+    fs::set_permissions(&left, fs::Permissions::from_mode(0o777)).expect("all may write there");
+    let script = format!(
+        "param value: string\non 127.0.0.1 <\n  run \"printf %s $value >{0}/plain\"\n  \
+         run \"cat >{0}/input\" input=$value\n>\n\
+         on 127.0.0.1 serially, as root < run \"printf %s $value >{0}/root\" >",
+        left.display()
     );
-    let lines = server.at().join("lines.sh");
-    fs::write(&lines, quorate(&["plan", "--commands"])).expect("it can be written");
-    let by_hand = Command::new("sh").arg(&lines).stdin(Stdio::null()).status();
-    assert!(by_hand.expect("it starts").success());
-    assert_eq!(files(), by_run);
+    let long = format!("it's $(x) \"{}\\", "y $ ".repeat(5_000));
+    for value in [
+        "it's",
+        "\"double\" and 'single'",
+        "$(echo harm) `echo harm` $HOME ${x}",
+        "a\\b\\\\c \\n \\' \\\"",
+        "-n",
+        "--help",
+        "Größe ☃ 日本",
+        "*? [a-z] ~ ; & | > < ( ) { } # !",
+        "two\nlines\n\nand 'more'",
+        "\ttab and  blanks ",
+        "'\\''",
+        "!x",
+        "%s %d",
+        &long,
+    ] {
+        let (code, said) = run_script(
+            &server,
+            "User free",
+            &script,
+            &["--set", &format!("value={value}")],
+        );
+        assert_eq!(code, 0, "{value:.60}: {said:.2000}");
+        for name in ["plain", "input", "root"] {
+            let found = fs::read_to_string(left.join(name)).expect("it was written");
+            assert!(found == value, "{name}: {found:.60} for {value:.60}");
+        }
+    }
 }
 
 /// A host may turn out to be the machine that runs quorate only once it is asked. If the command were sent, it would
@@ -246,12 +237,9 @@ fn the_own_machine_is_spared_behind_ssh_too() {
     let script = "on 127.0.0.2 < run \"test -e /nowhere && reboot\" ok=1 >";
     let allowed = ["--override", "own-machine=its kernel is old"];
     for (flags, code) in [(&[][..], 4), (&allowed, 0)] {
-        let mut said = vec![run_script(&server, "", script, flags)];
-        said.push(end(Command::new("sh").arg(expand(&server, flags))));
-        for (ended, said) in said {
-            assert_eq!(ended, code, "{flags:?}: {said}");
-            assert_eq!(said.contains("own-machine="), code == 4, "{flags:?}: {said}");
-        }
+        let (ended, said) = run_script(&server, "", script, flags);
+        assert_eq!(ended, code, "{flags:?}: {said}");
+        assert_eq!(said.contains("own-machine="), code == 4, "{flags:?}: {said}");
     }
 }
 
@@ -292,17 +280,6 @@ fn a_jump_host_works_alone() {
     }
 }
 
-#[test]
-fn a_jump_host_adds_nothing_to_the_output_of_a_script() {
-    let server = Server::start("");
-    let outputs = ["", "Host 127.0.0.1\n ProxyJump 127.0.0.2"].map(|config| {
-        run_script(&server, config, "on 127.0.0.1 < run \"echo hello\" >", &[]);
-        end(Command::new("sh").arg(expand(&server, &[])))
-    });
-    assert!(outputs[0].0 == 0 && outputs[0].1.contains("hello"), "{outputs:?}");
-    assert_eq!(outputs[0], outputs[1]);
-}
-
 /// Old init scripts start daemons that keep writing to the output of their command.
 #[test]
 fn a_daemon_outlives_the_connection() {
@@ -331,8 +308,6 @@ fn a_daemon_outlives_the_connection() {
     for flags in [&[][..], &["--ssh", "openssh"]] {
         lives_on("a run", run_script(&server, "", &script, flags));
     }
-    let text = expand(&server, &[]);
-    lives_on("a script", end(Command::new("sh").arg(&text)));
 }
 
 #[test]
@@ -352,20 +327,18 @@ fn output_that_is_still_open_passes_no_guard() {
         for flags in [&[][..], &["--ssh", "openssh"]] {
             assert_eq!(run_script(&server, "", &script, flags).0, code, "{flags:?}");
         }
-        assert_eq!(end(Command::new("sh").arg(expand(&server, &[]))).0, code);
     }
 }
 
 #[test]
 fn output_that_closes_late_does_not_affect_the_next_command() {
     let server = Server::start("");
-    // The first output closes while the script is waiting for it, and the second command outlasts that wait.
+    // The first output closes while the run is waiting for it, and the second command outlasts that wait.
     let script = r#"on 127.0.0.1 <
         try < let early = probe "timeout 1 tail -f /dev/null & echo a" >
         require ((probe "timeout 2 tail -f /dev/null || echo b") is "b")
     >"#;
-    assert_eq!(run_script(&server, "", script, &["--yes"]).0, 0);
-    let (code, said) = end(Command::new("sh").arg(expand(&server, &[])));
+    let (code, said) = run_script(&server, "", script, &["--yes"]);
     assert_eq!(code, 0, "{said}");
 }
 
@@ -377,7 +350,6 @@ fn startup_files_add_nothing_to_the_value_of_a_bash_command() {
         let (code, said) = run_script(&server, "User noisy", script, flags);
         assert_eq!(code, 0, "{flags:?}: {said}");
     }
-    assert_eq!(end(Command::new("sh").arg(expand(&server, &[]))).0, 0);
 }
 
 #[test]
@@ -392,32 +364,13 @@ fn login_that_merges_its_streams_gives_values_but_no_files() {
     ] {
         for flags in [&[][..], &["--ssh", "openssh"]] {
             let ended = run_script(&server, "User merges", &format!("on 127.0.0.1 < {step} >"), flags);
-            assert_eq!(ended.0, code, "{flags:?}: {}", ended.1);
+            assert_eq!((ended.0, file.exists()), (code, false), "{flags:?}: {}", ended.1);
         }
-        let ended = end(Command::new("sh").arg(expand(&server, &[])));
-        assert_eq!((ended.0, file.exists()), (code, false), "{}", ended.1);
     }
 }
 
-/// The last runbook of [`run_script`], as a plain script.
-pub fn expand(server: &Server, flags: &[&str]) -> PathBuf {
-    let expanded = program()
-        .args(["expand", "--without-lock", "test"])
-        .arg(server.at().join("test.runbook"))
-        .arg("-i")
-        .arg(server.at().join("cluster.toml"))
-        .arg("--ssh-config")
-        .arg(server.at().join("config"))
-        .args(flags)
-        .finish();
-    let text = server.at().join("test.sh");
-    fs::write(&text, &expanded.stdout).expect("it can be written");
-    text
-}
-
-/// What a script of plain shell does under each login shell, as a run does.
 #[test]
-fn scripts_reach_what_runs_reach() {
+fn a_run_works_under_each_login_shell() {
     let server = Server::start("");
     let (inventory, file) = (server.at().join("cluster.toml"), server.at().join("test.runbook"));
     fs::write(&inventory, "name = \"shells\"\n[groups]\nall = \"127.0.0.1\"\n").expect("it can be written");
@@ -428,8 +381,9 @@ fn scripts_reach_what_runs_reach() {
         ("noisy", 0),
         ("tcsh", 0),
         ("fish", 0),
-        ("quits", 5),
-        ("nologin", 5),
+        // Such a host cannot keep the maintenance lock.
+        ("quits", 7),
+        ("nologin", 7),
     ] {
         // Old init scripts leave daemons behind that hold the streams of their shell.
         let daemon = if user == "ops" {
@@ -439,42 +393,11 @@ fn scripts_reach_what_runs_reach() {
         };
         fs::write(&file, format!("{script}{daemon}>\n")).expect("it can be written");
         let config = server.configure(&format!("User {user}"));
-        let quorate = |words: &[&str]| {
-            let mut command = program();
-            command.args(words).arg(&file).arg("-i").arg(&inventory);
-            command.arg("--ssh-config").arg(&config);
-            command
-                .env("XDG_STATE_HOME", server.at().join("state"))
-                .stdin(Stdio::null());
-            command.output().expect("it starts")
-        };
-        let ran = quorate(&["run"]);
-        // A run has a maintenance lock, which such a host cannot keep either.
-        let of_run = if code == 0 { 0 } else { 7 };
-        assert_eq!(
-            ran.status.code(),
-            Some(of_run),
-            "{user}: {}",
-            String::from_utf8_lossy(&ran.stderr)
-        );
-        let expanded = quorate(&["expand", "--without-lock", "test"]);
-        let text = server.at().join("test.sh");
-        fs::write(&text, &expanded.stdout).expect("it can be written");
-        for shell in [&["dash"][..], &["bash"], &["busybox", "sh"]] {
-            let ran = Command::new(shell[0])
-                .args(&shell[1..])
-                .arg(&text)
-                .stdin(Stdio::null())
-                .output();
-            let ran = ran.expect("it starts");
-            let said =
-                String::from_utf8_lossy(&ran.stdout).into_owned() + &String::from_utf8_lossy(&ran.stderr);
-            assert_eq!(ran.status.code(), Some(code), "{user} {shell:?}: {said}");
-            assert_eq!(
-                said.contains(&format!("I am {user}.")),
-                code == 0,
-                "{user} {shell:?}: {said}"
-            );
-        }
+        let mut command = program();
+        command.arg("run").arg(&file).arg("-i").arg(&inventory);
+        command.arg("--ssh-config").arg(&config);
+        let (ended, said) = end(command.env("XDG_STATE_HOME", server.at().join("state")));
+        let has_answered = said.contains(&format!("I am {user}."));
+        assert_eq!((ended, has_answered), (code, code == 0), "{user}: {said}");
     }
 }

@@ -31,8 +31,6 @@ pub struct CommandLine {
     pub answers: BTreeMap<String, bool>,
     /// `--limit`.
     pub limit: Option<String>,
-    /// `--format`.
-    pub format: Option<String>,
     /// Flags without a value.
     pub flags: Vec<String>,
 }
@@ -110,7 +108,7 @@ impl CommandLine {
             }
             "--override" => self.overrides.push(more.next()?),
             "--limit" => self.limit = Some(more.next()?),
-            "--format" => self.format = Some(more.next()?),
+            "--format" => drop(more.next()?),
             _ if word.ends_with(".toml") => {
                 let shape = word.strip_prefix("--sim=").unwrap_or(word);
                 self.shape = Some(root().join(shape)).filter(|shape| shape.exists());

@@ -3,7 +3,6 @@
 #![allow(dead_code, reason = "each test is a crate of its own, and uses a part")]
 
 pub mod corpus;
-pub mod planned;
 pub mod sshd;
 pub mod transfers;
 
@@ -118,7 +117,7 @@ fn high_water(child: &std::process::Child) -> Option<u64> {
     line.trim().strip_suffix("kB")?.trim().parse().ok()
 }
 
-/// `PATH` with the program first: the script of `plan --commands` calls it for its checks.
+/// `PATH` with the program first: the script that `expand` writes calls it.
 pub fn path_with_program() -> String {
     let folder = Path::new(PROGRAM).parent().expect("it is in a folder");
     format!("{}:{}", folder.display(), path_without_ports())

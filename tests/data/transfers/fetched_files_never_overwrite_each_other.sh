@@ -4,8 +4,7 @@ says 'would overwrite the local copy of'; has_text got/n1/error.log first
 ends 1 fetch "n1:$PWD/logs/a/*.log" "n1:$PWD/logs/b/*.log" got; has_text got/n1/error.log first
 ends 0 fetch "n1:$PWD/logs/a/error.log" "n1:$PWD/logs/a/*" got
 echo "on n1 < fetch '$PWD/logs/a/error.log' to 'got'; fetch '$PWD/logs/b/error.log' to 'got' >" >it.runbook
-quorate expand it.runbook >it.sh
-! sh it.sh >said 2>&1 || fail 'the script succeeds'
+! quorate run it.runbook >said 2>&1 || fail 'the run succeeds'
 says 'would overwrite the local copy of'; has_text got/n1/error.log first
 
 # The matches of a pattern keep their folders.

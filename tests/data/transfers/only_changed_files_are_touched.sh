@@ -7,12 +7,6 @@ echo other >site/a/b/7
 copy site "n1:$PWD/node/"
 says 'site/a/b/7: existing file gets new content'; equal "$(grep -c 'new content' said)" 1; equal "$(inodes)" "$before"
 
-# An expanded script sends the whole folder, and touches no more.
-echo again >site/a/b/7
-echo "on n1 < copy 'site' to '$PWD/node/' >" >it.runbook
-quorate expand it.runbook >it.sh; sh it.sh >said 2>&1
-diff -r site node/site; equal "$(inodes)" "$before"
-
 # More files than fit into one batch, with different modes.
 cp -a node/site former
 for file in site/a/b/*; do echo more >>"$file"; cp "$file" "$file.new-one"; done

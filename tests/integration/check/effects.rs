@@ -2,7 +2,7 @@
 
 use quorate::{InventoryChoice, Project};
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 use crate::pty::{Terminal, local_inventory};
 use crate::support::{PROGRAM, data, program, root};
 
@@ -214,7 +214,7 @@ fn risky_command_asks_at_a_terminal() {
 
 /// A store on the nodes a, b and c of this machine, whose states are in the file `status`.
 fn local_store(states: &str, declarations: &str) -> Host {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let status = host.file("status");
     host.write("status", &format!("NODE STATE\n{states}"));
     let module = format!(

@@ -116,31 +116,19 @@ fn a_runbook_keeps_its_own_reload_pause_and_quorum() {
     }
 }
 
-/// A run and its script, on this machine.
-fn codes_here(runbook: &str, flags: &str) -> [i32; 2] {
+/// The exit code of a run on this machine.
+fn code_here(runbook: &str, flags: &str) -> i32 {
     // Tests run side by side, and the lock goes by the cluster's name.
     let folder = folder(INVENTORY);
     let name = folder.path().file_name().unwrap_or_default().to_string_lossy();
     let inventory = INVENTORY.replace("shop", &format!("drafts{name}"));
     let inventory = inventory + "[nodes.\"w[1-3]\"]\nconnection = \"local\"\n";
     std::fs::write(folder.path().join("cluster.toml"), inventory).expect("the folder is writable");
-    let flags = format!("a.runbook{flags}");
-    let (ran, _) = quorate(folder.path(), runbook, &format!("run {flags} --yes"));
-    let (expanded, script) = quorate(
-        folder.path(),
-        runbook,
-        &format!("expand {flags} --without-lock test"),
-    );
-    assert_eq!(expanded, 0);
-    std::fs::write(folder.path().join("a.sh"), script).expect("the folder is writable");
-    let mut shell = std::process::Command::new("sh");
-    let output = shell.current_dir(folder.path()).arg("a.sh").finish();
-    eprintln!("{}", String::from_utf8_lossy(&output.stderr));
-    [ran, output.status.code().unwrap_or(-1)]
+    quorate(folder.path(), runbook, &format!("run a.runbook{flags} --yes")).0
 }
 
 #[test]
-fn pipes_and_numbers_mean_the_same_in_a_run_and_its_script() {
+fn pipes_hide_no_failure_and_output_compares_as_a_number() {
     let cases = [
         (r#"on w1 < run "seq 9999999 | head -n 1" >"#, "", 0),
         (r#"on w1 < run "ls /missing | wc -l" >"#, "", 1),
@@ -176,7 +164,7 @@ fn pipes_and_numbers_mean_the_same_in_a_run_and_its_script() {
         (r#"on w1 < require (not ((probe "true") more than 10)) >"#, "", 4),
     ];
     for (runbook, flags, code) in cases {
-        assert_eq!(codes_here(runbook, flags), [code; 2], "{runbook}");
+        assert_eq!(code_here(runbook, flags), code, "{runbook}");
     }
 }
 
@@ -198,13 +186,13 @@ fn quorum_counts_the_members_of_an_own_service() {
         ),
     ];
     for (rows, call, code) in cases {
-        assert_eq!(codes_here(&with(rows, call), ""), [code; 2], "{rows}: {call}");
+        assert_eq!(code_here(&with(rows, call), ""), code, "{rows}: {call}");
     }
     for (up, code) in [("w[12]", 0), ("w1", 4)] {
         let command = format!("case $node in {up}) test $action;; *) exit 3;; esac");
         let runbook =
             format!("service kv < on web; command \"{command}\"; may lose a minority >\nrequire quorum");
-        assert_eq!(codes_here(&runbook, ""), [code; 2], "{up}");
+        assert_eq!(code_here(&runbook, ""), code, "{up}");
     }
 }
 

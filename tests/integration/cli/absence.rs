@@ -129,8 +129,6 @@ fn host_that_is_out_counts_as_down_everywhere() {
         "quorate run restart --set host=web1",
         "quorate run restart --set host=web2",
         "quorate run restart --set host=web1 --dry-run",
-        "quorate expand restart --set host=web1 >a.sh && sh a.sh",
-        "quorate expand restart --set host=web2 >a.sh && sh a.sh",
     ] {
         shop.sh(line).ends(4);
     }

@@ -5,6 +5,7 @@ mod check;
 mod diff;
 mod diff_mutants;
 mod expand;
+mod forms;
 mod inventory;
 mod new;
 mod on;

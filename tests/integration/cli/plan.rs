@@ -123,3 +123,17 @@ fn page_warns_when_a_failed_run_cannot_be_resumed() {
     };
     assert!(warns("whole") && !warns("host"));
 }
+
+#[test]
+fn plan_shows_a_probe_whose_value_is_unused() {
+    let place = Place::new();
+    place.write(
+        "a.runbook",
+        "let v = on node[1-3] < probe 'verify' expect=/ok/ >\non node1 < show (probe 'df'); run 'wipe' >",
+    );
+    place
+        .run(&["plan", "a", "--sim"])
+        .ends(0)
+        .prints("# checks that `verify` succeeds on node[1-3] and its output matches /ok/\n")
+        .prints("  # checks that `df` succeeds\n");
+}

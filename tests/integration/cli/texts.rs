@@ -66,10 +66,11 @@ fn runbooks_are_read_however_they_are_saved() {
             place.write(name, &savings(text)[way]);
         }
         for runbook in ["page.MD", "a"] {
-            let told = place.run(&["plan", runbook, "--commands", "--set", "c=@command"]);
-            told.ends(0).prints(
-                "sh -c 'a &&\nb é' || stop\n  send sh -c 'c &&\nd' || stop\n  send sh -c 'e &&\nf' || stop\n",
-            );
+            let told = place.run(&["plan", runbook, "--format", "json", "--set", "c=@command"]);
+            let plan: serde_json::Value = serde_json::from_str(&told.ends(0).out).expect("it is JSON");
+            let items = plan["steps"][0]["items"].as_array().into_iter().flatten();
+            let commands = Vec::from_iter(items.filter_map(|it| it["command"].as_str()));
+            assert_eq!(commands, ["a &&\nb é", "c &&\nd", "e &&\nf"], "{plan}");
         }
     }
 }
@@ -182,11 +183,7 @@ fn control_characters_and_backticks_stay_text() {
     }
     run(&["inventory", "show"]);
     let got = place.folder.path().join("got");
-    for (words, is_exact) in [
-        (&["plan"][..], false),
-        (&["plan", "--commands"], true),
-        (&["expand"], true),
-    ] {
+    for (words, is_exact) in [(&["plan"][..], false), (&["expand"], true)] {
         fs::remove_file(&got).expect("the last one wrote it");
         let script = place.write("script", with_value(words));
         let ran = Command::new("sh")

@@ -133,7 +133,7 @@ impl Site {
 }
 
 #[test]
-fn runs_and_scripts_use_the_settings_of_each_node() {
+fn runs_use_the_settings_of_each_node() {
     let site = Site::new(
         r#"password = { env = "KV" }
         port = 7001
@@ -143,15 +143,8 @@ fn runs_and_scripts_use_the_settings_of_each_node() {
     );
     let expected = "service kvd restart\nkvctl --port 7001 store text\nservice kv-n2 restart\nkvctl --port 7002 --tls store text\n\
         podman restart -t 240 box\nkvctl --port 7003 --tls store text\n";
-    for line in [
-        "quorate run a",
-        "quorate expand a >a.sh && sh a.sh",
-        "quorate expand a --fold >a.sh && shellcheck a.sh && sh a.sh",
-    ] {
-        site.write("log", "");
-        site.shell(line, 0);
-        assert_eq!(site.shell("cat log", 0), expected, "{line}");
-    }
+    site.shell("quorate run a", 0);
+    assert_eq!(site.shell("cat log", 0), expected);
     site.expect(
         "quorate plan a --limit n3",
         0,
@@ -249,7 +242,6 @@ fn ansible_become_covers_only_standard_modules() {
         as_root("--become"),
         "sudo -n sh -c 'service etcd restart'\nsudo -n sh -c 'touch own'\n"
     );
-    site.shell("quorate expand b -i e.ini >b.sh && shellcheck b.sh", 0);
 }
 
 #[test]

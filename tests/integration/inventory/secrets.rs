@@ -13,7 +13,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use crate::pty::Terminal;
-use crate::support::{Finish, files_below, program};
+use crate::support::{Finish, files_below, path_with_program, program};
 
 const PASSWORD: &str = "it's CANARY \"db\" $HOME";
 const KEY: &str = "CANARY first line\n  CANARY-second-line\n";
@@ -205,13 +205,6 @@ fn look_without_running(place: &Place) {
     ] {
         assert!(place.run(line, 0).contains("***"), "{line}");
     }
-    let commands = place.run("plan a.runbook --commands", 0);
-    assert!(commands.contains("***"), "{commands}");
-    let mut masked = commands.lines().filter(|line| line.contains("***"));
-    assert!(
-        masked.all(|line| line.trim_start().starts_with('#') || line.trim_start().starts_with("confirm ")),
-        "{commands}"
-    );
     place.run("check a.runbook", 0);
     place.run("diff a.runbook b.runbook", 1);
     place.run("inventory show --format json", 0);
@@ -279,36 +272,17 @@ fn run_and_resume(place: &Place) {
 }
 
 fn run_the_script(place: &Place) {
-    let secrets = [
-        ("admin", "CANARY-constant"),
-        ("webhook", "CANARY-hook"),
-        ("db_password", PASSWORD),
-        ("tls_key", KEY),
-        ("api_token_a", "CANARY-a"),
-        ("api_token_b", "CANARY-b"),
-        ("database", "pg://app:CANARY-url@db/shop"),
-        ("licence", "CANARY-marked"),
-        ("users", r#"[{"name":"app","password":"CANARY-nested"}]"#),
-        ("PGPASSWORD", "CANARY-env"),
-        ("https_proxy", "http://me:CANARY-proxy@proxy.example"),
-    ];
-    for line in ["expand a.runbook", "expand a.runbook --fold"] {
-        let script = place.run(line, 0);
-        assert!(!script.contains("plain and unused"));
-        place.write("a.sh", &script);
-        let mut shell = Command::new("sh");
-        shell
-            .arg("a.sh")
-            .current_dir(place.0.path())
-            .env("QUORATE_YES", "1");
-        assert!(finish(shell.stdin(Stdio::null()), 2).contains("_file=FILE"));
-        for (name, value) in secrets {
-            place.write(&format!("in/{name}"), value);
-            shell.arg(format!("{name}_file=in/{name}"));
-        }
-        finish(&mut shell, 0);
-        place.check_nodes();
-    }
+    place.write("a.sh", &place.run("expand a.runbook", 0));
+    let mut shell = Command::new("sh");
+    shell
+        .arg("a.sh")
+        .current_dir(place.0.path())
+        .env("PATH", path_with_program())
+        .env("XDG_STATE_HOME", place.path("state"))
+        .env("QUORATE_INVENTORY", "in/cluster.toml")
+        .env("QUORATE_YES", "1");
+    finish(shell.stdin(Stdio::null()), 0);
+    place.check_nodes();
 }
 
 fn type_at_the_prompt(place: &Place) {
@@ -546,7 +520,7 @@ fn parameters_are_masked_and_restored() {
 }
 
 #[test]
-fn scripts_keep_the_final_newlines_of_input() {
+fn input_keeps_its_final_newlines() {
     let place = Place::new();
     place.write(
         "in/ansible/host_vars/a.yml",
@@ -569,34 +543,4 @@ on a <
     let expected = format!("{KEY}known\n\none\n\ntwo\n\nCANARY-key\na\n");
     place.run("run c.runbook --yes", 0);
     assert_eq!(place.read("node/a"), expected);
-    place.write("node/a", "");
-    place.write("c.sh", &place.run("expand c.runbook", 0));
-    let mut shell = Command::new("sh");
-    shell
-        .arg("c.sh")
-        .current_dir(place.0.path())
-        .env("QUORATE_YES", "1");
-    for (name, value) in [
-        ("tls_key", KEY),
-        ("PGPASSWORD", "CANARY-env"),
-        ("https_proxy", "http://me:CANARY-proxy@proxy.example"),
-        ("private_key", "CANARY-key\n"),
-    ] {
-        place.write(&format!("in/{name}"), value);
-        shell.arg(format!("{name}_file=in/{name}"));
-    }
-    finish(&mut shell, 0);
-    assert_eq!(place.read("node/a"), expected);
-}
-
-#[test]
-fn scripts_never_send_a_mask_as_input() {
-    let runbook = "verb put(key: secret) < run \"cat > k\" input=$key >\non a < put \"abcd\" >\n";
-    let place = Place::new();
-    place.write("c.runbook", runbook);
-    assert!(
-        place
-            .run("expand c.runbook", 3)
-            .contains("expand::cannot_be_said")
-    );
 }

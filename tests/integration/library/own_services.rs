@@ -381,7 +381,7 @@ fn stop_on_a_parameter_counts_only_in_its_block() {
 
 /// Runs `work.runbook` on three stand-ins. Returns the exit code, the files of `tests/data/own_services/bin/shop`, and the
 /// output.
-fn try_shop(runbook: &str, keys: &str, form: &str, fault: &str) -> (Option<i32>, String, String) {
+fn try_shop(runbook: &str, keys: &str, fault: &str) -> (Option<i32>, String, String) {
     let nodes = ["w1", "w2", "w3"]
         .map(|it| format!("[nodes.{it}]\nconnection = 'local'\nenvironment.HOST = '{it}'\n"));
     let inventory = format!(
@@ -392,7 +392,7 @@ fn try_shop(runbook: &str, keys: &str, form: &str, fault: &str) -> (Option<i32>,
     let output = Command::new("unshare")
         .args(["--user", "--map-root-user", "--mount", "--net"])
         .arg(data("own_services/try"))
-        .args([PROGRAM, form, fault])
+        .args([PROGRAM, fault])
         .current_dir(folder.0.path())
         .env_remove("QUORATE_JOURNAL")
         .env_remove("QUORATE_INVENTORY")
@@ -410,13 +410,12 @@ fn try_shop(runbook: &str, keys: &str, form: &str, fault: &str) -> (Option<i32>,
 
 #[test]
 fn host_that_stops_working_stays_out_and_ends_the_run() {
-    let try_row = |form: &str, host: &str, fault: &str| {
+    let try_row = |host: &str, fault: &str| {
         let keys =
             format!("works = 'shop works{host}'\nleave = 'shop leave{host}'\nback = 'shop back{host}'");
         let (code, files, output) = try_shop(
             "on all_nodes < losing $node < run \"shop deploy\" > >",
             &keys,
-            form,
             fault,
         );
         let expected = match fault {
@@ -424,18 +423,12 @@ fn host_that_stops_working_stays_out_and_ends_the_run() {
             "peer-down" => (Some(4), "fault w3.down"),
             _ => (Some(1), "fault w1.down w1.new w1.out"),
         };
-        assert_eq!(
-            (code, files.as_str()),
-            expected,
-            "{form}, {fault}, `{host}`\n{output}"
-        );
+        assert_eq!((code, files.as_str()), expected, "{fault}, `{host}`\n{output}");
     };
     std::thread::scope(|scope| {
-        for form in ["run", "script"] {
-            for host in ["", " {node}"] {
-                for fault in ["none", "peer-down", "late-fault"] {
-                    scope.spawn(move || try_row(form, host, fault));
-                }
+        for host in ["", " {node}"] {
+            for fault in ["none", "peer-down", "late-fault"] {
+                scope.spawn(move || try_row(host, fault));
             }
         }
     });
@@ -443,20 +436,16 @@ fn host_that_stops_working_stays_out_and_ends_the_run() {
 
 #[test]
 fn any_change_that_breaks_a_service_reaches_one_working_host() {
-    let try_row = |form: &str, step: &str, fault: &str| {
+    let try_row = |step: &str, fault: &str| {
         let runbook = format!("on all_nodes in parallel < {step} >");
-        let (code, files, output) = try_shop(&runbook, "works = 'shop works'", form, fault);
+        let (code, files, output) = try_shop(&runbook, "works = 'shop works'", fault);
         let changed = Vec::from_iter(files.split(' ').filter(|it| it.ends_with(".new"))).join(" ");
         let expected = match fault {
             "none" => (Some(0), "w1.new w2.new w3.new"),
             "first-down" => (Some(1), "w1.new w2.new"),
             _ => (Some(1), "w1.new"),
         };
-        assert_eq!(
-            (code, changed.as_str()),
-            expected,
-            "{form}, {fault}, {step}\n{output}"
-        );
+        assert_eq!((code, changed.as_str()), expected, "{fault}, {step}\n{output}");
     };
     let steps = [
         "run \"shop deploy\"",
@@ -464,11 +453,9 @@ fn any_change_that_breaks_a_service_reaches_one_working_host() {
         "let host = $node; locally < run \"shop deploy $host\" >",
     ];
     std::thread::scope(|scope| {
-        for form in ["run", "script"] {
-            for step in steps {
-                for fault in ["none", "second-check", "first-down"] {
-                    scope.spawn(move || try_row(form, step, fault));
-                }
+        for step in steps {
+            for fault in ["none", "second-check", "first-down"] {
+                scope.spawn(move || try_row(step, fault));
             }
         }
     });

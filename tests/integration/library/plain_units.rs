@@ -29,44 +29,36 @@ service each < on systemd_nodes; command "systemctl $action app-${node.name}.ser
 "#;
 const SYSTEMCTL: &str = "#!/bin/sh\ncase $1 in stop | restart) echo \"$*\" >>\"${0%/*}/log\" ;; esac\n";
 
-/// Expects an exit code and these changes, from a run and from its script.
+/// Expects an exit code and these changes.
 fn expect(steps: &str, is_allowed: bool, code: i32, changes: &str) {
     expect_with("", steps, is_allowed, code, changes);
 }
 
-/// The same, with a parameter's `name=value` that the script gets only when it starts.
+/// The same, with a parameter's `name=value`.
 fn expect_with(argument: &str, steps: &str, is_allowed: bool, code: i32, changes: &str) {
-    for way in [
-        "\"$0\" run work --yes ${1:+--set \"$1\"}",
-        "\"$0\" expand work >work.sh && sh work.sh ${1:+\"$1\"}",
-    ] {
-        let folder = tempfile::tempdir().expect("there is a temporary folder");
-        let at = |name: &str| folder.path().join(name);
-        let write = |name: &str, text: &str| fs::write(at(name), text).expect("it is writable");
-        // The lock is named after the cluster.
-        let name = folder.path().display().to_string().replace(['/', '.'], "");
-        write("cluster.toml", &format!("name = '{name}'\n{INVENTORY}"));
-        let allowed = if is_allowed { "true" } else { "false" };
-        let decide = |text: &str| text.replace("ALLOWED", allowed);
-        write("kv.runbook", &decide(MODULE));
-        write("work.runbook", &format!("{}{steps}\n", decide(HEADER)));
-        write("systemctl", SYSTEMCTL);
-        write("log", "");
-        fs::set_permissions(at("systemctl"), fs::Permissions::from_mode(0o755)).expect("it is ours");
-        let output = Command::new("sh")
-            .args(["-c", &format!("PATH=$PWD:$PATH; {way}"), PROGRAM, argument])
-            .current_dir(folder.path())
-            .env("QUORATE_JOURNAL", at("journal"))
-            .stdin(Stdio::null())
-            .finish();
-        let log = fs::read_to_string(at("log")).expect("it is readable");
-        let found = (output.status.code(), Vec::from_iter(log.lines()).join("; "));
-        assert_eq!(
-            found,
-            (Some(code), changes.to_owned()),
-            "{way}: {steps}\n{output:?}"
-        );
-    }
+    let line = "PATH=$PWD:$PATH; \"$0\" run work --yes ${1:+--set \"$1\"}";
+    let folder = tempfile::tempdir().expect("there is a temporary folder");
+    let at = |name: &str| folder.path().join(name);
+    let write = |name: &str, text: &str| fs::write(at(name), text).expect("it is writable");
+    // The lock is named after the cluster.
+    let name = folder.path().display().to_string().replace(['/', '.'], "");
+    write("cluster.toml", &format!("name = '{name}'\n{INVENTORY}"));
+    let allowed = if is_allowed { "true" } else { "false" };
+    let decide = |text: &str| text.replace("ALLOWED", allowed);
+    write("kv.runbook", &decide(MODULE));
+    write("work.runbook", &format!("{}{steps}\n", decide(HEADER)));
+    write("systemctl", SYSTEMCTL);
+    write("log", "");
+    fs::set_permissions(at("systemctl"), fs::Permissions::from_mode(0o755)).expect("it is ours");
+    let output = Command::new("sh")
+        .args(["-c", line, PROGRAM, argument])
+        .current_dir(folder.path())
+        .env("QUORATE_JOURNAL", at("journal"))
+        .stdin(Stdio::null())
+        .finish();
+    let log = fs::read_to_string(at("log")).expect("it is readable");
+    let found = (output.status.code(), Vec::from_iter(log.lines()).join("; "));
+    assert_eq!(found, (Some(code), changes.to_owned()), "{steps}\n{output:?}");
 }
 
 /// The same step with a name that is written, measured, or an item of a measured list.
@@ -129,10 +121,7 @@ fn late_value_in_any_place_of_a_command_meets_the_guards() {
         let steps = format!("param x: {kind} = \"{default}\"\non n1 < run {command} >");
         expect_with(&format!("x={harmful}"), &steps, false, 4, "");
         expect_with(&format!("x={harmful}"), &steps, true, 0, "restart kvd");
-        // A script cannot tell `echo restart kvd` from a restart.
-        if !command.contains("restart") {
-            expect(&steps, false, 0, "");
-        }
+        expect(&steps, false, 0, "");
         if kind == "string" {
             let steps = format!("on n1 < let x = probe \"echo {harmful}\"; run {command} >");
             expect(&steps, false, 4, "");

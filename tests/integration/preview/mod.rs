@@ -1,5 +1,5 @@
-//! `quorate plan`, and the script of its commands.
+//! `quorate plan`.
 
 mod agreement;
 pub mod plan;
-mod plan_script;
+mod planned;

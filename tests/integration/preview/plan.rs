@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use quorate::library;
 
-use crate::support::planned::{Sent, Went, compare};
+use super::planned::{Sent, compare};
 use crate::support::{Finish, assert_golden, program, root};
 
 /// Each shipped runbook, with what it needs.
@@ -108,25 +108,6 @@ fn sent(words: &str) -> BTreeMap<String, Vec<Sent>> {
     all
 }
 
-/// The commands of a script, one a line, with a `#` before those that depend on something that is measured.
-fn commands_of(script: &str) -> String {
-    let steps = script.lines().take_while(|line| *line != "}");
-    let (mut commands, mut branches) = (String::new(), 0);
-    for line in steps.map(str::trim) {
-        branches += i32::from(line.starts_with("if ")) - i32::from(line == "fi");
-        let sent = line
-            .strip_suffix(" || stop")
-            .and_then(|it| it.split_once("send "));
-        match sent {
-            Some((_, command)) if branches == 0 => commands += &format!("{command}\n"),
-            Some((_, command)) => commands += &format!("# {command}\n"),
-            None if line.starts_with("# ssh ") => commands += &format!("{line}\n"),
-            None => {}
-        }
-    }
-    commands
-}
-
 #[test]
 fn plans_have_no_pipeline_and_explain_each_variable() {
     let pattern = |text: &str| regex::Regex::new(text).expect("a pattern");
@@ -225,13 +206,10 @@ fn own_guards_and_values_are_described_in_whole_sentences() {
 #[test]
 fn a_plan_has_what_a_run_sends_in_its_order() {
     let nodes: Vec<String> = (1..=6).map(|number| format!("node{number}")).collect();
-    let went = Went {
-        is_through: true,
-        has_repeats: false,
-    };
     for words in RUNBOOKS.iter().chain(&OWN) {
-        let plan = commands_of(&quorate(&format!("plan {words} --commands")));
-        let compared = compare(&plan, &nodes, &sent(words), went);
+        let plan =
+            serde_json::from_str(&quorate(&format!("plan {words} --format json"))).expect("it is JSON");
+        let compared = compare(&plan, &nodes, &sent(words));
         assert_eq!(compared, Ok(()), "{words}");
     }
 }

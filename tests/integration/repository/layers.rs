@@ -8,7 +8,7 @@ use super::sources::{product_code, sources};
 use crate::support::{files_below, root};
 
 /// The modules from the ground up; each imports only those before it.
-const LAYERS: &str = "lazy_regex diagnostic messages inventory value syntax library shell guard check evaluate plan preview expand \
+const LAYERS: &str = "lazy_regex diagnostic messages inventory value syntax library shell guard check evaluate plan preview \
     complete transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli renamed";
 
 /// Fails for each line of the product that has `pattern` in a file for which it `is_forbidden`.

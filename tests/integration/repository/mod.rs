@@ -4,6 +4,5 @@ mod docs;
 mod file_cycles;
 mod findings;
 mod layers;
-mod messages;
 mod released_paths;
 mod sources;

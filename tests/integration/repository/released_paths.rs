@@ -1,4 +1,4 @@
-//! Every public path of a release; this file must keep compiling. The changelog lists five that cannot return.
+//! Every public path of a release; this file must keep compiling. The changelog lists those that cannot return.
 
 #![allow(unused_imports, deprecated, reason = "importing them is the test")]
 
@@ -19,8 +19,6 @@ import! {
         nearest render_json render_problem render_problems }
     evaluate { Ask Context EvaluateError ExecutionTarget Frame Groups Mask Measured Memo Place Reply Scope Stop
         command_words describe describe_nodes describe_quantifier gather }
-    expand { ExpandError Expansion awk_string encode_columns encode_type encode_value expand_plan export_value
-        inventory_tables library_for whole_library }
     guard { Budget Holding Look Loss Verdict }
     inventory { ALL_NODES Found Inventory InventoryError LOCK_GROUP LockSettings Login Names Node NodeName NodeSet
         ReadSet SshSettings Surroundings describe_inventory forget_node name_node read_inventory read_inventory_at
@@ -33,17 +31,16 @@ import! {
         StepPlace StepResult StillUnknown TakenBack Trouble TroubleKind Verification Watch WithOverridden WrittenDebt
         WrittenSpan describe_account describe_change describe_history describe_ledger is_shared neutralise_text
         output_folder_of share_file verify_folder write_account write_history write_html write_markdown }
-    library { Apply CLUSTERS FILTERS Filter FilterArguments FilterError FilterParameter JSON_PROGRAM LOCK_MARK
+    library { Apply CLUSTERS FILTERS Filter FilterArguments FilterError FilterParameter LOCK_MARK
         LOCK_PROGRAM MODULES ModuleEntry ParameterKind RELAY_PROGRAM RUNBOOKS Shipped compare_values filter_names
-        find_filter is_later_module is_later_name list_module lock_file may_leave_daemon read_regex stdlib stdlib_names
-        write_extended }
+        find_filter is_later_module is_later_name list_module lock_file may_leave_daemon read_regex stdlib stdlib_names }
     lock { Action Age Claim EtcdSeat FencedTransport Holder HolderKind HoldingRun LockError MaintenanceLock NodeSeats
         Reply Seats Sighting Taken is_of_lock seat_limit }
     lsp { serve }
     plan { Acting DEFAULT_FAN_OUT Hooks Obstacles OnStep PathParts Plan PlanError PreviewContext PreviewItem
         SHORTEST_SECRET ServiceTarget Step StepId StepKind batches build_outline build_plan describe_step describe_test
         describe_undo domain_of explain_plan identify_step lay_out_plan order_services preview_plan service_key
-        write_commands write_preview }
+        write_preview }
     project { Background Came Changes CheckedLine ConnectionOptions Declared Done DoneKind Given Interrupted
         InventoryChoice JournaledLine JournaledRun KEYWORDS KeptLine KeptRun Life Line LivenessLock LockOptions
         LockWishes Meaning MeaningKind NOT_SEEN Project ProjectError Pulse RehearsalOptions RehearsalWishes RunArguments

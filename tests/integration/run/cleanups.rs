@@ -1,18 +1,10 @@
-//! Failed cleanups, the restore of a `copy`, and steps that can do nothing: in a run and in its expanded script.
+//! Failed cleanups, the restore of a `copy`, and steps that can do nothing.
 
-use std::process::{Command, Output};
+use std::process::Output;
 
 use tempfile::TempDir;
 
 use crate::support::{Finish, program};
-
-#[derive(Debug, Clone, Copy)]
-enum Form {
-    Run,
-    Script,
-}
-
-const FORMS: [Form; 2] = [Form::Run, Form::Script];
 
 /// A folder that stands for the hosts `a` and `b`. `@` in a runbook is its path.
 struct Place(TempDir);
@@ -46,23 +38,9 @@ impl Place {
     }
 
     /// The exit code, and all that was printed.
-    fn carry_out(&self, form: Form) -> (i32, String) {
-        let output = match form {
-            Form::Run => self.quorate("run a.runbook --yes"),
-            Form::Script => {
-                let script = self.quorate("expand a.runbook --without-lock test");
-                assert!(script.status.success(), "{}", ending(&script).1);
-                self.write("a.sh", &String::from_utf8_lossy(&script.stdout));
-                let mut shell = Command::new("sh");
-                shell
-                    .current_dir(&self.0)
-                    .env("QUORATE_YES", "yes")
-                    .arg("a.sh")
-                    .finish()
-            }
-        };
-        let (code, printed) = ending(&output);
-        (code, format!("{form:?}\n{}\n{printed}", self.read("a.runbook")))
+    fn carry_out(&self) -> (i32, String) {
+        let (code, printed) = ending(&self.quorate("run a.runbook --yes"));
+        (code, format!("{}\n{printed}", self.read("a.runbook")))
     }
 
     fn log(&self) -> String {
@@ -132,15 +110,9 @@ fn failed_cleanup_is_not_caught() {
         "retry 2 times < STEPS >",
     ] {
         for (block, nesting) in CLEANUPS.iter().flat_map(|block| NESTINGS.map(|it| (block, it))) {
-            for form in FORMS {
-                let place = Place::new(&runbook_with(catcher, nesting, block, "run \"ls /no-such-file\""));
-                let (code, printed) = place.carry_out(form);
-                assert_eq!((code, place.log().as_str()), (1, "work"), "{printed}");
-                if let Form::Script = form {
-                    let mut last = printed.lines().rev().take(3);
-                    assert!(last.any(|it| it.contains("no-such-file")), "{printed}");
-                }
-            }
+            let place = Place::new(&runbook_with(catcher, nesting, block, "run \"ls /no-such-file\""));
+            let (code, printed) = place.carry_out();
+            assert_eq!((code, place.log().as_str()), (1, "work"), "{printed}");
         }
     }
 }
@@ -154,28 +126,24 @@ fn other_failures_are_still_caught() {
         // It only checks the finished work.
         (CLEANUPS[2], "probe \"false\""),
     ] {
-        for form in FORMS {
-            let place = Place::new(&runbook_with(catcher, NESTINGS[0], block, cleanup));
-            let (code, printed) = place.carry_out(form);
-            assert_eq!(
-                (code, place.log().as_str()),
-                (0, "work caught next work caught next"),
-                "{printed}"
-            );
-        }
+        let place = Place::new(&runbook_with(catcher, NESTINGS[0], block, cleanup));
+        let (code, printed) = place.carry_out();
+        assert_eq!(
+            (code, place.log().as_str()),
+            (0, "work caught next work caught next"),
+            "{printed}"
+        );
     }
 }
 
 #[test]
 fn older_undo_catches_its_own_failure_after_a_failed_one() {
     let older = format!("undo < try < run \"false\" >; {} >", log("older"));
-    for form in FORMS {
-        let place = Place::new(&format!(
-            "on a < {older}; undo < run \"false\" >; run \"false\" >"
-        ));
-        let (code, printed) = place.carry_out(form);
-        assert_eq!((code, place.log().as_str()), (1, "older"), "{printed}");
-    }
+    let place = Place::new(&format!(
+        "on a < {older}; undo < run \"false\" >; run \"false\" >"
+    ));
+    let (code, printed) = place.carry_out();
+    assert_eq!((code, place.log().as_str()), (1, "older"), "{printed}");
 }
 
 #[test]
@@ -190,22 +158,18 @@ fn failed_undo_does_not_disturb_another_host() {
         >
         run "echo $node >>@/log"
     >"#;
-    for form in FORMS {
-        let place = Place::new(runbook);
-        let (code, printed) = place.carry_out(form);
-        assert_eq!((code, place.log().as_str()), (1, "b"), "{printed}");
-    }
+    let place = Place::new(runbook);
+    let (code, printed) = place.carry_out();
+    assert_eq!((code, place.log().as_str()), (1, "b"), "{printed}");
 }
 
 #[test]
 fn on_any_stops_at_a_failed_finally() {
     for (cleanup, expected) in [("test $node = b", 1), ("true", 0)] {
-        for form in FORMS {
-            let runbook =
-                format!("on any all_nodes < finally < probe \"{cleanup}\" >; probe \"test $node = b\" >");
-            let (code, printed) = Place::new(&runbook).carry_out(form);
-            assert_eq!(code, expected, "{printed}");
-        }
+        let runbook =
+            format!("on any all_nodes < finally < probe \"{cleanup}\" >; probe \"test $node = b\" >");
+        let (code, printed) = Place::new(&runbook).carry_out();
+        assert_eq!(code, expected, "{printed}");
     }
 }
 
@@ -219,18 +183,16 @@ on b < try < run "false" >; run "echo end >>@/log" >"#;
 #[test]
 fn tolerated_cleanup_continues_but_fails_the_run() {
     for (mode, can_undo) in [("serially", false), ("in parallel", false), ("serially", true)] {
-        for form in FORMS {
-            let place = Place::new(&TOLERATED.replace("MODE", mode));
-            if can_undo {
-                place.write("can-undo", "");
-            }
-            let (code, printed) = place.carry_out(form);
-            assert_eq!(
-                (code, place.log().as_str()),
-                (i32::from(!can_undo), "b end"),
-                "{printed}"
-            );
+        let place = Place::new(&TOLERATED.replace("MODE", mode));
+        if can_undo {
+            place.write("can-undo", "");
         }
+        let (code, printed) = place.carry_out();
+        assert_eq!(
+            (code, place.log().as_str()),
+            (i32::from(!can_undo), "b end"),
+            "{printed}"
+        );
     }
 }
 
@@ -238,7 +200,7 @@ fn tolerated_cleanup_continues_but_fails_the_run() {
 fn resume_repeats_the_block_whose_undo_failed() {
     let block = "undo < run \"test -e @/repaired\" >; run \"echo $node >>@/log\"; run \"test -e @/repaired\"";
     let place = Place::new(&format!("on all_nodes < try < {block} > >"));
-    assert_eq!(place.carry_out(Form::Run).0, 1);
+    assert_eq!(place.carry_out().0, 1);
     place.write("repaired", "");
     let (code, printed) = ending(&place.quorate("resume --yes"));
     assert_eq!((code, place.log().as_str()), (0, "a a b"), "{printed}");
@@ -251,7 +213,7 @@ fn resume_remembers_a_tolerated_cleanup() {
             .replace("MODE", "serially")
             .replace("try < run \"false\" >", "run \"test -e @/go\""),
     );
-    assert_eq!(place.carry_out(Form::Run).0, 1);
+    assert_eq!(place.carry_out().0, 1);
     place.write("go", "");
     let (code, printed) = ending(&place.quorate("resume --yes"));
     assert_eq!((code, place.log().as_str()), (1, "b end"), "{printed}");
@@ -299,9 +261,9 @@ fn place_with_files(steps: &str) -> Place {
 #[test]
 fn copy_is_restored_with_the_block_of_its_node() {
     for (steps, is_restored) in AROUND_COPY {
-        for (form, fails) in FORMS.into_iter().flat_map(|form| [(form, true), (form, false)]) {
+        for fails in [true, false] {
             let place = place_with_files(&format!("{steps}; run \"{}\"", !fails));
-            let (code, printed) = place.carry_out(form);
+            let (code, printed) = place.carry_out();
             let files = if fails && is_restored {
                 "one=old"
             } else {
@@ -325,64 +287,52 @@ fn restore_does_not_follow_a_switched_link() {
         // A link inside the target is not resolved beforehand, so its restore fails.
         (r#""outer/" to "@/app""#, false),
     ];
-    for form in FORMS {
-        for (copy, is_restored) in copies {
-            let steps = format!("copy {copy}; run \"ln -sfn r2 @/app/current\"; run \"false\"");
-            let place = Place::new(&format!("on a < try < {steps} > else < note \"caught\" > >"));
-            for (name, text) in [
-                ("new/f", "new"),
-                ("outer/current/f", "new"),
-                ("app/r1/f", "one"),
-                ("app/r2/f", "two"),
-                ("app/r2/new/f", "two"),
-            ] {
-                place.write(name, text);
-            }
-            std::os::unix::fs::symlink("r1", place.0.path().join("app/current"))
-                .expect("the folder is writable");
-            let (code, told) = place.carry_out(form);
-            let found = ["app/r1/f", "app/r1/new/f", "app/r2/f", "app/r2/new/f"].map(|it| place.read(it));
-            let first = if is_restored { "one" } else { "new" };
-            assert_eq!(
-                (code == 0, found),
-                (is_restored, [first, "", "two", "two"].map(String::from)),
-                "{form:?} {copy}: {told}"
-            );
+    for (copy, is_restored) in copies {
+        let steps = format!("copy {copy}; run \"ln -sfn r2 @/app/current\"; run \"false\"");
+        let place = Place::new(&format!("on a < try < {steps} > else < note \"caught\" > >"));
+        for (name, text) in [
+            ("new/f", "new"),
+            ("outer/current/f", "new"),
+            ("app/r1/f", "one"),
+            ("app/r2/f", "two"),
+            ("app/r2/new/f", "two"),
+        ] {
+            place.write(name, text);
         }
+        std::os::unix::fs::symlink("r1", place.0.path().join("app/current")).expect("the folder is writable");
+        let (code, told) = place.carry_out();
+        let found = ["app/r1/f", "app/r1/new/f", "app/r2/f", "app/r2/new/f"].map(|it| place.read(it));
+        let first = if is_restored { "one" } else { "new" };
+        assert_eq!(
+            (code == 0, found),
+            (is_restored, [first, "", "two", "two"].map(String::from)),
+            "{copy}: {told}"
+        );
     }
 }
 
 #[test]
 fn restore_keeps_what_others_put_into_a_new_folder() {
-    for form in FORMS {
-        let place =
-            Place::new(r#"on a < copy "new/" to "@/app"; run "mv @/app/db @/app/data/"; run "false" >"#);
-        for name in ["new/data/a b", "new/data/more/c", "new/other/d", "app/db"] {
-            place.write(name, "text");
-        }
-        let (code, told) = place.carry_out(form);
-        let is_there = ["data/db", "data/a b", "data/more", "other"]
-            .map(|it| place.0.path().join("app").join(it).exists());
-        assert_eq!(
-            (code, is_there),
-            (1, [true, false, false, false]),
-            "{form:?}: {told}"
-        );
+    let place = Place::new(r#"on a < copy "new/" to "@/app"; run "mv @/app/db @/app/data/"; run "false" >"#);
+    for name in ["new/data/a b", "new/data/more/c", "new/other/d", "app/db"] {
+        place.write(name, "text");
     }
+    let (code, told) = place.carry_out();
+    let is_there =
+        ["data/db", "data/a b", "data/more", "other"].map(|it| place.0.path().join("app").join(it).exists());
+    assert_eq!((code, is_there), (1, [true, false, false, false]), "{told}");
 }
 
 #[test]
 fn caught_failure_restores_only_the_copies_inside_it() {
     let steps = "for name in [two] < COPY >; try < for name in [one] < COPY >; run \"false\" >";
-    for form in FORMS {
-        let place = place_with_files(steps);
-        let (code, printed) = place.carry_out(form);
-        assert_eq!(
-            (code, place.files("etc").as_str()),
-            (0, "one=old two=new"),
-            "{printed}"
-        );
-    }
+    let place = place_with_files(steps);
+    let (code, printed) = place.carry_out();
+    assert_eq!(
+        (code, place.files("etc").as_str()),
+        (0, "one=old two=new"),
+        "{printed}"
+    );
 }
 
 #[test]
@@ -398,12 +348,12 @@ fn plan_shows_where_a_verb_discards_its_restores() {
 
 #[test]
 fn holding_looks_between_its_ends() {
-    for (form, every) in FORMS.into_iter().zip(["", " every 5s"]) {
+    for every in ["", " every 5s"] {
         let place = Place::new(&format!(
             "on a < wait up to 1m until succeeds \"sh @/look @\" holding 4s{every} >"
         ));
         place.write("look", "echo look >>\"$1/log\"");
-        let (code, printed) = place.carry_out(form);
+        let (code, printed) = place.carry_out();
         assert!(code == 0 && place.read("log").lines().count() > 2, "{printed}");
     }
 }

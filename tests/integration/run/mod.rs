@@ -1,8 +1,10 @@
 //! The interpreter: cleanups, probes, and how a host leaves and returns.
 
 mod cleanups;
+mod gate;
 mod golden;
 mod own_machine;
 mod reading;
+mod real_shells;
 mod way_back;
 mod way_out;

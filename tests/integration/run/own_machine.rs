@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use tempfile::TempDir;
 
-use crate::support::{Finish, program};
+use crate::support::program;
 
 /// Programs that would take this machine down: in the tests others stand before them.
 const POWER_PROGRAMS: [&str; 7] = [
@@ -54,22 +54,6 @@ impl Place {
         fs::write(self.folder.path().join("a.runbook"), format!("{runbook}\n")).expect("it can be written");
         let mut command = program();
         command.args(["run", "a.runbook", "-i", "hosts.ini"]).args(flags);
-        self.end(command)
-    }
-
-    /// The same by a plain script.
-    fn run_expanded(&self, runbook: &str, flags: &[&str]) -> (i32, String, String) {
-        let at = self.folder.path();
-        fs::write(at.join("a.runbook"), format!("{runbook}\n")).expect("it can be written");
-        let expanded = program()
-            .args(["expand", "a.runbook", "-i", "hosts.ini"])
-            .args(flags)
-            .current_dir(at)
-            .finish();
-        assert!(expanded.status.success(), "{expanded:?}");
-        fs::write(at.join("script"), expanded.stdout).expect("it can be written");
-        let mut command = Command::new("sh");
-        command.arg("script").env("TMPDIR", at);
         self.end(command)
     }
 
@@ -169,24 +153,6 @@ fn it_is_taken_down_for_a_reason() {
         &["--override", "own-machine@w2=another one"],
     );
     assert_eq!(code, 4, "{said}");
-}
-
-#[test]
-fn a_plain_script_spares_it_too() {
-    let place = Place::new();
-    let allowed: &[&str] = &["--override", "own-machine=its kernel is old"];
-    let cases: [(&str, &[&str], i32, &str); 4] = [
-        ("on w1 < reboot >", &[], 4, ""),
-        ("on w1 < run \"sync && poweroff\" >", &[], 4, ""),
-        ("on w1 < run \"sync && poweroff\" >", allowed, 0, "poweroff\n"),
-        ("locally < run \"reboot\" >", &[], 0, "reboot\n"),
-    ];
-    for (runbook, flags, code, down) in cases {
-        let (ended, said, found) = place.run_expanded(runbook, flags);
-        assert_eq!((ended, found.as_str()), (code, down), "{runbook}: {said}");
-        let is_refused = said.contains("own-machine=");
-        assert_eq!(is_refused, code == 4, "{runbook}: {said}");
-    }
 }
 
 /// The command has ended well, and nobody knows whether the node comes back.

@@ -1,5 +1,5 @@
-//! Every way down, in every surrounding, with everything that can go wrong, for a run and for its expanded script. The
-//! hosts are not simulated, and the judge reads only the files of a stand-in for systemd.
+//! Every way down, in every surrounding, with everything that can go wrong. The hosts are not simulated, and the judge
+//! reads only the files of a stand-in for systemd.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -115,22 +115,22 @@ fn rows() -> Vec<Row> {
     let mut rows = Vec::new();
     for way in WAYS_DOWN {
         for surrounding in SURROUNDINGS {
-            let forms: &[&str] = if surrounding.0 == "resume" {
-                &["resume"]
+            let form = if surrounding.0 == "resume" {
+                "resume"
             } else {
-                &["run", "script"]
+                "run"
             };
             for fault in FAULTS {
                 // No guard precedes the first restart by an unknown command, unless it stands inside `losing`.
                 if way == UNKNOWN_COMMAND && fault.ends_with("-out") && !surrounding.1.contains("losing") {
                     continue;
                 }
-                rows.extend(forms.iter().map(|form| Row {
+                rows.push(Row {
                     way,
                     surrounding,
                     fault,
                     form,
-                }));
+                });
             }
         }
     }

@@ -38,15 +38,16 @@ stories! {
     declared_service_comes_back_without_a_record
     drain_of_a_failed_repair_is_recorded
     harmless_failure_leaves_no_record
+    lock_of_an_old_script_counts
     override_accepts_the_host_of_another_run
     override_continues_beside_the_host
     parked_host_stays_out_for_its_resume
     plain_command_repairs_the_host
     put_back_needs_no_record
+    record_of_an_old_script_counts
     record_under_another_name_counts
     repair_by_rollback_repeats_the_block
     repeated_run_breaks_no_further_host
-    repeated_script_breaks_no_further_host
     restart_in_an_undo_drains
     resume_after_a_rollback_asks
     resume_puts_the_repaired_host_back

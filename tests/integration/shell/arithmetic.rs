@@ -1,6 +1,6 @@
 //! Numbers in the arithmetic of a pasted command. The judge is Rust's reading of a decimal integer.
 
-use crate::local_host::{Host, Way, quoted, told};
+use crate::local_host::{Host, quoted, told};
 
 /// Each says that `v` is less than 70.
 const TESTS: [&str; 9] = [
@@ -30,20 +30,20 @@ fn run(host: &Host, code: &str, value: &str) -> ((bool, Option<String>), String)
         "run {}",
         quoted(&format!("set -e\nv=$(cat value)\n{code}"))
     ));
-    let context = format!("{:?} {value:?} {code}: {}", host.way, told(&ran));
+    let context = format!("{value:?} {code}: {}", told(&ran));
     ((ran.status.success(), host.take("saved")), context)
 }
 
 #[test]
 fn guard_in_a_command_passes_only_on_a_decimal_integer() {
-    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    let host = Host::new("dash");
     let guards = GUARDS
         .iter()
         .flat_map(|guard| TESTS.map(|test| guard.replace("TEST", test)));
-    for (code, host) in guards.zip(hosts.iter().cycle()) {
+    for code in guards {
         for value in ["5", "-5", "07", "70", "", "null", "0100", "95.5", "N/A"] {
             let passes = value.parse::<i64>().is_ok_and(|it| it < 70);
-            let (found, context) = run(host, &code, value);
+            let (found, context) = run(&host, &code, value);
             assert_eq!(found, (passes, passes.then(|| "[x]".to_owned())), "{context}");
         }
     }
@@ -67,7 +67,7 @@ fn expansion_computes_in_decimal_or_stops() {
 
 #[test]
 fn own_handling_of_a_missing_number_still_runs() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (code, value, succeeds) in [
         ("[[ $v -eq 200 ]] || { save x; exit 1; }", "", false),
         ("if [[ $v -ne 200 ]]; then save x; exit 1; fi", "null", false),
@@ -100,7 +100,7 @@ fn own_handling_of_a_missing_number_still_runs() {
 
 #[test]
 fn word_for_a_number_chooses_no_branch() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for code in [
         "if [[ ${v:-} -gt 90 ]]; then exit 1; fi",
         "if (( 1 > 5 || v > 90 )); then exit 1; fi",
@@ -117,7 +117,7 @@ fn word_for_a_number_chooses_no_branch() {
 
 #[test]
 fn misspelled_variable_under_set_u_stops() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (name, succeeds) in [
         ("DAYS", true),
         ("DAY", false),

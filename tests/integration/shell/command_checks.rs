@@ -1,11 +1,11 @@
 //! What is written is what runs: values stay text, and no failure is silent.
 //!
-//! The judges are real shells and the files that they leave. Each case is tried in a run and in an expanded script,
-//! with dash, bash and busybox as the host's `sh`.
+//! The judges are real shells and the files that they leave. Cases are tried with dash, bash and busybox as
+//! the host's `sh`.
 
 use std::process::Command;
 
-use crate::local_host::{Host, SHELLS, Way, quoted, told};
+use crate::local_host::{Host, SHELLS, quoted, told};
 use crate::support::{is_sampled, program};
 
 /// Each saves `[VALUE]`; with whether every value must arrive.
@@ -123,7 +123,7 @@ const RELAYS: &[&str] = &[
 
 #[test]
 fn value_that_the_shell_relays_is_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for code in RELAYS {
         for (value, is_reported) in [
             (r#"probe "cat value""#, true),
@@ -142,14 +142,14 @@ fn value_that_the_shell_relays_is_reported() {
 
 #[test]
 fn option_of_the_command_behind_xargs_is_no_placeholder() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let runbook = r#"on a < let v = probe "id"; probe "echo $v | xargs sed -ie s/a/b/" >"#;
     assert_eq!(host.findings_of_whole(runbook), ["acts_while_looking"]);
 }
 
 #[test]
 fn default_of_a_variable_with_a_value_is_still_read() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let runbook = r#"on a < let v = probe "id"; probe "p=$v && \${p:-rm} old" >"#;
     assert_eq!(host.findings_of_whole(runbook), ["acts_while_looking"]);
 }
@@ -200,31 +200,29 @@ fn bash_takes_no_word_for_zero() {
         ("", Some("[yes]")),
         ("null", None),
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (test, (value, saved)) in tests.iter().flat_map(|test| values.map(|it| (test, it))) {
-            host.write("value", value);
-            let code =
-                format!("n=$(cat value) && if {test} && [[ $unset -eq 0 ]]; then save yes; else save no; fi");
-            let ran = host.run(&format!("run {}", quoted(&code)));
-            let found = (ran.status.success(), host.take("saved"));
-            assert_eq!(
-                found,
-                (saved.is_some(), saved.map(str::to_owned)),
-                "{code} {value}: {}",
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for (test, (value, saved)) in tests.iter().flat_map(|test| values.map(|it| (test, it))) {
+        host.write("value", value);
+        let code =
+            format!("n=$(cat value) && if {test} && [[ $unset -eq 0 ]]; then save yes; else save no; fi");
+        let ran = host.run(&format!("run {}", quoted(&code)));
+        let found = (ran.status.success(), host.take("saved"));
+        assert_eq!(
+            found,
+            (saved.is_some(), saved.map(str::to_owned)),
+            "{code} {value}: {}",
+            told(&ran)
+        );
     }
 }
 
 #[test]
 fn bash_takes_no_empty_text_for_the_answer_to_a_guard() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (value, code) in [("5", 0), ("", 4)] {
-            host.write("value", value);
-            let ran = host.run(r#"require (succeeds 'n=$(cat value) && [[ $n -lt 10 ]]')"#);
-            assert_eq!(ran.status.code(), Some(code), "{value}: {}", told(&ran));
-        }
+    let host = Host::new("dash");
+    for (value, code) in [("5", 0), ("", 4)] {
+        host.write("value", value);
+        let ran = host.run(r#"require (succeeds 'n=$(cat value) && [[ $n -lt 10 ]]')"#);
+        assert_eq!(ran.status.code(), Some(code), "{value}: {}", told(&ran));
     }
 }
 
@@ -237,7 +235,7 @@ fn check_of_rm_changes_no_name() {
         "all=(old/r1 old/r3) && rm -rf \"${all[@]}\"/",
         "[[ -d old ]] && mkdir -p old/r1 && rm -r \"$_\"/",
     ];
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     for command in commands {
         for folder in ["old/r1", "old/r2"] {
             std::fs::create_dir_all(host.file(folder)).expect("the folder is writable");
@@ -334,13 +332,12 @@ fn empty_value_and_list_never_change_a_path() {
             None,
         ),
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (block, saved) in &cases {
-            let ran = host.run(block);
-            let found = (ran.status.code(), host.take("saved"));
-            let wanted = (Some(i32::from(saved.is_none())), saved.map(str::to_owned));
-            assert_eq!(found, wanted, "{:?} {block}: {}", host.way, told(&ran));
-        }
+    let host = Host::new("dash");
+    for (block, saved) in &cases {
+        let ran = host.run(block);
+        let found = (ran.status.code(), host.take("saved"));
+        let wanted = (Some(i32::from(saved.is_none())), saved.map(str::to_owned));
+        assert_eq!(found, wanted, "{block}: {}", told(&ran));
     }
 }
 
@@ -530,7 +527,7 @@ fn relayed_code_keeps_its_quotes_or_is_reported() {
             false,
         ),
     ];
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write("value", "a  $(touch executed)");
     for (head, block, is_reported) in cases {
         let ran = host.run_with(head, &format!("let v = probe \"cat value\"\n{block}"), &[]);
@@ -547,7 +544,7 @@ fn relayed_code_keeps_its_quotes_or_is_reported() {
 
 #[test]
 fn misleading_statuses_are_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let guard = host.findings(r#"require (not (succeeds "df -P gone | awk 'END { exit 0 }'"))"#);
     assert_eq!(guard, ["lost_status"]);
     for (code, is_lost) in [
@@ -577,7 +574,7 @@ fn misleading_statuses_are_reported() {
 /// `tool` prints its finding and ends with 1, as a monitoring plugin does. bash is the judge.
 #[test]
 fn pipe_chooses_as_in_bash_or_is_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let tool = "sh -c 'echo WARN && exit 1'";
     let readers = [
         "cat",
@@ -702,23 +699,22 @@ fn doubtful_text_gives_no_answer() {
         ("010", "succeeds \"test \\$(( $v )) = 10\"", None),
         ("95", "succeeds \"[[ $v -gt 90 ]]\"", Some(true)),
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (output, condition, answer) in cases {
-            host.write("value", output);
-            let ran = host.run(&format!(
-                "let v = probe \"cat value\"\nif {condition} < run \"save true\" > else < run \"save false\" >"
-            ));
-            let wanted = (
-                Some(i32::from(answer.is_none())),
-                answer.map(|it| format!("[{it}]")),
-            );
-            assert_eq!(
-                (ran.status.code(), host.take("saved")),
-                wanted,
-                "{condition}: {}",
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for (output, condition, answer) in cases {
+        host.write("value", output);
+        let ran = host.run(&format!(
+            "let v = probe \"cat value\"\nif {condition} < run \"save true\" > else < run \"save false\" >"
+        ));
+        let wanted = (
+            Some(i32::from(answer.is_none())),
+            answer.map(|it| format!("[{it}]")),
+        );
+        assert_eq!(
+            (ran.status.code(), host.take("saved")),
+            wanted,
+            "{condition}: {}",
+            told(&ran)
+        );
     }
 }
 
@@ -817,25 +813,23 @@ fn working_script_does_what_its_shell_does() {
             .map(|it| (it, "sh"))
             .chain(bash.iter().map(|it| (it, "bash")));
         for (code, judge) in codes.filter(|it| is_sampled(format!("{shell}{it:?}"))) {
-            for host in [Way::Run, Way::Script].map(|way| Host::new(shell, way)) {
-                host.finish(Command::new("env"), &[judge, "-c", code]);
-                let wanted = (Some(0), host.take("saved"));
-                let ran = host.run(&format!("run {}", quoted(code)));
-                assert_eq!(
-                    (ran.status.code(), host.take("saved")),
-                    wanted,
-                    "{shell} {:?} {code}: {}",
-                    host.way,
-                    told(&ran)
-                );
-            }
+            let host = Host::new(shell);
+            host.finish(Command::new("env"), &[judge, "-c", code]);
+            let wanted = (Some(0), host.take("saved"));
+            let ran = host.run(&format!("run {}", quoted(code)));
+            assert_eq!(
+                (ran.status.code(), host.take("saved")),
+                wanted,
+                "{shell} {code}: {}",
+                told(&ran)
+            );
         }
     }
 }
 
 #[test]
 fn check_reports_what_is_lost_or_idle() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let cases = [
         ("a\nb", "lost_status"),
         ("f() { a || return 1; }\nf\nb", "lost_status"),
@@ -947,7 +941,7 @@ fn check_reports_what_is_lost_or_idle() {
 
 #[test]
 fn run_records_a_line_that_failed() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write("it.runbook", "locally < run \"fails\\nfine\" >");
     let ran = host.finish(program(), &["run", "it.runbook", "--format", "json"]);
     let caught = String::from_utf8_lossy(&ran.stdout).matches("\"caught\"").count();
@@ -958,35 +952,33 @@ fn run_records_a_line_that_failed() {
 fn given_command_is_checked_whole_and_inside_another() {
     let head = "param c: command = \"cd missing\\nsave x\"\nparam d: command = \"cd bin && ./save\"\n\
                 guard passes(test: command) < check not (succeeds $test) >";
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        let ran = host.run_with(head, "run \"$d y\"\nrun $c", &[]);
-        let found = (ran.status.code(), host.take("bin/saved"), host.take("saved"));
-        assert_eq!(found, (Some(1), Some("[y]".to_owned()), None), "{}", told(&ran));
-        let ran = host.run_with(head, "require passes \"missing | grep -q x\"", &[]);
-        assert_eq!(ran.status.code(), Some(4), "{}", told(&ran));
-    }
+    let host = Host::new("dash");
+    let ran = host.run_with(head, "run \"$d y\"\nrun $c", &[]);
+    let found = (ran.status.code(), host.take("bin/saved"), host.take("saved"));
+    assert_eq!(found, (Some(1), Some("[y]".to_owned()), None), "{}", told(&ran));
+    let ran = host.run_with(head, "require passes \"missing | grep -q x\"", &[]);
+    assert_eq!(ran.status.code(), Some(4), "{}", told(&ran));
 }
 
 #[test]
 fn secret_in_input_arrives_and_is_not_shown() {
     let secret = "Zq7 'long' $secret";
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("secret", secret);
-        let block = "let user = probe \"fine\"\nrun \"tee saved\" input=\"$user:$password\\n\"";
-        let ran = host.run_with("param password: secret", block, &["password=@secret"]);
-        assert_eq!(
-            host.take("saved"),
-            Some(format!("word:{secret}\n")),
-            "{}",
-            told(&ran)
-        );
-        assert!(!told(&ran).contains(secret) && !host.take("script").unwrap_or_default().contains(secret));
-    }
+    let host = Host::new("dash");
+    host.write("secret", secret);
+    let block = "let user = probe \"fine\"\nrun \"tee saved\" input=\"$user:$password\\n\"";
+    let ran = host.run_with("param password: secret", block, &["password=@secret"]);
+    assert_eq!(
+        host.take("saved"),
+        Some(format!("word:{secret}\n")),
+        "{}",
+        told(&ran)
+    );
+    assert!(!told(&ran).contains(secret));
 }
 
 #[test]
 fn silenced_error_and_failed_trap_are_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (lost, used) in [
         ("! grep -qs x f", "test ! -e f || ! grep -q x f"),
         ("! diff f g 2>/dev/null", "! pgrep x 2>/dev/null"),
@@ -1015,7 +1007,7 @@ fn silenced_error_and_failed_trap_are_reported() {
 
 #[test]
 fn value_behind_a_wrapper_or_in_a_moved_script_is_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let wrappers = [
         "retry() { \"$@\" || \"$@\"; }; retry",
         "S= && $S",
@@ -1069,8 +1061,8 @@ fn value_behind_a_wrapper_or_in_a_moved_script_is_reported() {
 }
 
 #[test]
-fn control_character_breaks_no_quotes_of_a_script() {
-    let host = Host::new("dash", Way::Script);
+fn control_character_breaks_no_quotes() {
+    let host = Host::new("dash");
     host.write("code", "x; touch executed #");
     for control in '\x01'..='\x1f' {
         host.write("value", &format!("a{control}b"));

@@ -1,10 +1,10 @@
 //! A value of type `command` that is saved, or that carries awkward values. The files are the judge.
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 
 #[test]
 fn saved_command_arrives_unchanged_or_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for place in [
         "echo $c >out",
         "echo $c | tee out",

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::local_host::{Host, Way, quoted, told};
+use crate::local_host::{Host, quoted, told};
 use crate::support::program;
 
 const FRAMES: [&str; 10] = [
@@ -35,7 +35,7 @@ const HANDLERS: [&str; 12] = [
 
 #[test]
 fn check_warns_of_exactly_the_handlers_that_hide_their_failure() {
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     let mut wrong = Vec::new();
     for code in FRAMES
         .map(|frame| HANDLERS.map(|it| frame.replace("HANDLER", it)))
@@ -60,12 +60,10 @@ fn answer_on_standard_error_is_shown() {
         ("let v = run ASK; note \"$v\"", true),
         ("require (succeeds ASK)", false),
     ] {
-        for way in [Way::Run, Way::Script] {
-            let block = block.replace("ASK", "\"expr 70000 + 1 >&2\"");
-            let ran = Host::new("dash", way).run_with("", &block, &[]);
-            assert!(ran.status.success(), "{}", told(&ran));
-            assert_eq!(told(&ran).contains("70001"), is_shown, "{way:?} {block}");
-        }
+        let block = block.replace("ASK", "\"expr 70000 + 1 >&2\"");
+        let ran = Host::new("dash").run_with("", &block, &[]);
+        assert!(ran.status.success(), "{}", told(&ran));
+        assert_eq!(told(&ran).contains("70001"), is_shown, "{block}");
     }
 }
 
@@ -86,7 +84,7 @@ fn check_warns_of_exactly_the_pipes_that_cut_a_change_short() {
         "tail -5 | head -1",
         "sort | grep -q 1",
     ];
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     let mut wrong = Vec::new();
     for writer in [
         "seq 200000 | tee log",
@@ -113,46 +111,39 @@ fn check_warns_of_exactly_the_pipes_that_cut_a_change_short() {
 
 #[test]
 fn output_that_is_still_open_passes_no_guard() {
-    for way in [Way::Run, Way::Script] {
-        let host = Host::new("dash", way);
-        // The child holds the output until the test lets it go.
-        host.write("report", "echo fine; { cat gate; echo FAILED; } &");
-        host.finish(Command::new("mkfifo"), &["gate"]);
-        for (block, passes) in [
-            (r#"require (not ((probe "sh report") matches /FAILED/))"#, false),
-            (
-                r#"let o = probe "sh report"; require (not ($o matches /FAILED/))"#,
-                false,
-            ),
-            (
-                r#"let o = run "sh report"; require (not ($o matches /FAILED/))"#,
-                false,
-            ),
-            (
-                r#"if (probe "sh report" | lines | count) more than 1 < fail "no" >"#,
-                false,
-            ),
-            (r#"let o = run "sh report start"; require ($o is "fine")"#, true),
-            (r#"require (succeeds "sh report")"#, true),
-            (
-                r#"on a < require (not ((probe "sh report") matches /FAILED/)) >"#,
-                false,
-            ),
-            (
-                r#"on a < require ((probe "sh report >/dev/null && echo x") is "x") >"#,
-                true,
-            ),
-            (r#"run "sh report"; require ((probe "echo x") is "x")"#, true),
-        ] {
-            let ended = host.run_with("", &format!("{block}; run \"save x\""), &[]);
-            host.finish(Command::new("sh"), &["-c", ": <>gate"]);
-            assert_eq!(
-                host.take("saved").is_some(),
-                passes,
-                "{way:?} {block}: {}",
-                told(&ended)
-            );
-        }
+    let host = Host::new("dash");
+    // The child holds the output until the test lets it go.
+    host.write("report", "echo fine; { cat gate; echo FAILED; } &");
+    host.finish(Command::new("mkfifo"), &["gate"]);
+    for (block, passes) in [
+        (r#"require (not ((probe "sh report") matches /FAILED/))"#, false),
+        (
+            r#"let o = probe "sh report"; require (not ($o matches /FAILED/))"#,
+            false,
+        ),
+        (
+            r#"let o = run "sh report"; require (not ($o matches /FAILED/))"#,
+            false,
+        ),
+        (
+            r#"if (probe "sh report" | lines | count) more than 1 < fail "no" >"#,
+            false,
+        ),
+        (r#"let o = run "sh report start"; require ($o is "fine")"#, true),
+        (r#"require (succeeds "sh report")"#, true),
+        (
+            r#"on a < require (not ((probe "sh report") matches /FAILED/)) >"#,
+            false,
+        ),
+        (
+            r#"on a < require ((probe "sh report >/dev/null && echo x") is "x") >"#,
+            true,
+        ),
+        (r#"run "sh report"; require ((probe "echo x") is "x")"#, true),
+    ] {
+        let ended = host.run_with("", &format!("{block}; run \"save x\""), &[]);
+        host.finish(Command::new("sh"), &["-c", ": <>gate"]);
+        assert_eq!(host.take("saved").is_some(), passes, "{block}: {}", told(&ended));
     }
 }
 
@@ -259,7 +250,7 @@ fn bad_data_stops_a_command_that_good_data_passes() {
 
 #[test]
 fn check_warns_of_exactly_the_saved_statuses_that_are_lost() {
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     host.write("list", "fails\nfine\n");
     for frame in [
         "for c in fails fine; do TURN; done",
@@ -305,31 +296,29 @@ fn checks_call_no_function_of_the_command() {
 
 #[test]
 fn failed_expansion_ends_a_command_that_changes_its_syntax() {
-    for way in [Way::Run, Way::Script] {
-        let host = Host::new("dash", way);
-        let definition = "shopt -s expand_aliases; alias keep='save x'";
-        host.write("library", definition);
-        for change in [
-            definition,
-            "source ./library\n ",
-            ". ./library # settings",
-            "[ ! -f library ] || . ./library;\n\n# next",
-            "eval \"$(cat library | cat)\" && fine | sort ",
-            "load() {\n. ./library\n}\nload",
-            ". /dev/stdin <<Z\n. ./library\nZ",
+    let host = Host::new("dash");
+    let definition = "shopt -s expand_aliases; alias keep='save x'";
+    host.write("library", definition);
+    for change in [
+        definition,
+        "source ./library\n ",
+        ". ./library # settings",
+        "[ ! -f library ] || . ./library;\n\n# next",
+        "eval \"$(cat library | cat)\" && fine | sort ",
+        "load() {\n. ./library\n}\nload",
+        ". /dev/stdin <<Z\n. ./library\nZ",
+    ] {
+        for frame in [
+            "CUT\nCHANGE\nkeep",
+            "CHANGE\nCUT\nkeep",
+            "CHANGE\n{\nCUT\nkeep\n}",
         ] {
-            for frame in [
-                "CUT\nCHANGE\nkeep",
-                "CHANGE\nCUT\nkeep",
-                "CHANGE\n{\nCUT\nkeep\n}",
-            ] {
-                for (value, passes) in [("a.log", true), ("a", false)] {
-                    let lines = frame.replace("CUT", "n=${v:0:-4}").replace("CHANGE", change);
-                    let code = format!("set -e\nv={value}\n{lines}");
-                    let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
-                    let outcome = [ended.status.success(), host.take("saved").is_some()];
-                    assert_eq!(outcome, [passes; 2], "{code}: {}", told(&ended));
-                }
+            for (value, passes) in [("a.log", true), ("a", false)] {
+                let lines = frame.replace("CUT", "n=${v:0:-4}").replace("CHANGE", change);
+                let code = format!("set -e\nv={value}\n{lines}");
+                let ended = host.run_with("", &format!("run {}", quoted(&code)), &[]);
+                let outcome = [ended.status.success(), host.take("saved").is_some()];
+                assert_eq!(outcome, [passes; 2], "{code}: {}", told(&ended));
             }
         }
     }
@@ -337,7 +326,7 @@ fn failed_expansion_ends_a_command_that_changes_its_syntax() {
 
 #[test]
 fn check_warns_of_statuses_lost_in_blocks_and_helpers() {
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     for pair in [
         ["{\necho a\n} >conf\nreload", "set -e\n{\necho a\n} >conf\nreload"],
         [
@@ -388,7 +377,7 @@ fn check_warns_of_statuses_lost_in_blocks_and_helpers() {
 
 #[test]
 fn check_warns_of_a_status_lost_in_any_shell_that_reads_its_input() {
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     let shells = "sudo -iu app,sudo -su app,sudo --login --user=app,runuser -l app,chroot /,newgrp adm,bash /dev/stdin";
     for shell in shells.split(',') {
         let warned = ["", "set -e"].map(|first| {
@@ -404,39 +393,37 @@ fn check_warns_of_a_status_lost_in_any_shell_that_reads_its_input() {
 
 #[test]
 fn empty_exception_stops_a_command_also_behind_a_variable() {
-    for way in [Way::Run, Way::Script] {
-        let host = Host::new("dash", way);
-        host.write("list", "a\nb\n");
-        for filter in [
-            "find . ! -name @",
-            "find . ! '(' -name x -o -name @ ')'",
-            "find . -name @ -prune -o -print",
-            r"sed '\\|^'@'|d' list",
-            "sed /^@/d list",
-            "grep -vx @ list",
-            "ls -I @",
+    let host = Host::new("dash");
+    host.write("list", "a\nb\n");
+    for filter in [
+        "find . ! -name @",
+        "find . ! '(' -name x -o -name @ ')'",
+        "find . -name @ -prune -o -print",
+        r"sed '\\|^'@'|d' list",
+        "sed /^@/d list",
+        "grep -vx @ list",
+        "ls -I @",
+    ] {
+        for code in [
+            filter.replace('@', "${v}"),
+            format!("K=$v && {}", filter.replace('@', r#"\"\$K\""#)),
         ] {
-            for code in [
-                filter.replace('@', "${v}"),
-                format!("K=$v && {}", filter.replace('@', r#"\"\$K\""#)),
-            ] {
-                let passed = ["a", ""].map(|value| {
-                    host.run_with(
-                        "",
-                        &format!("let v = probe \"echo {value}\"; run \"{code}\"; run \"save x\""),
-                        &[],
-                    );
-                    host.take("saved").is_some()
-                });
-                assert_eq!(passed, [true, false], "{way:?}: {code}");
-            }
+            let passed = ["a", ""].map(|value| {
+                host.run_with(
+                    "",
+                    &format!("let v = probe \"echo {value}\"; run \"{code}\"; run \"save x\""),
+                    &[],
+                );
+                host.take("saved").is_some()
+            });
+            assert_eq!(passed, [true, false], "{code}");
         }
     }
 }
 
 #[test]
 fn check_warns_of_an_octal_number_at_any_depth() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write("it.runbook", "on a < run \"save ${node.conf}\" >");
     for shape in ["@", "{mode: @}", "[{files: [@]}]"] {
         let warned = ["0640", "'0640'"].map(|mode| {
@@ -453,7 +440,7 @@ fn check_warns_of_an_octal_number_at_any_depth() {
 
 #[test]
 fn check_warns_of_exactly_the_commands_that_swallow_later_lines() {
-    let host = Host::new("bash", Way::Run);
+    let host = Host::new("bash");
     // Like the real client, this one passes on all of its input unless it has `-n`.
     host.write("bin/ssh", "#!/bin/sh\n[ \"$1\" = -n ] || cat >/dev/null\n");
     host.write("list", "first\nlast\n");
@@ -495,39 +482,36 @@ fn warning_of_a_probe_in_a_condition_is_shown_once() {
         "require (succeeds ASK)",
         "wait up to 9s until (succeeds ASK) holding 1s",
     ] {
-        for way in [Way::Run, Way::Script] {
-            let ran = Host::new("dash", way).run_with("", &block.replace("ASK", ask), &[]);
-            assert_eq!(told(&ran).matches(" 57\n").count(), 1, "{way:?} {}", told(&ran));
-        }
+        let ran = Host::new("dash").run_with("", &block.replace("ASK", ask), &[]);
+        assert_eq!(told(&ran).matches(" 57\n").count(), 1, "{}", told(&ran));
     }
 }
 
 #[test]
 fn value_that_a_program_would_misread_stops_its_command() {
     let spares = "echo 2 | while read -r r; do if [ $r != %v ]; then rm -rf $r; fi; done";
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (code, good, bad) in [
-            ("date -d %v", "2024-01-05", ""),
-            ("chown %v missing || true", "0", ""),
-            ("ps -p %v || true", "1", "1\n1"),
-            (spares, "2", ""),
-        ] {
-            for value in [good, bad] {
-                host.write("value", value);
-                let ran = host.run_with(
-                    "",
-                    &format!("let v = probe \"cat value\"\nrun {}", quoted(code)),
-                    &[],
-                );
-                assert_eq!(ran.status.success(), value == good, "{code}: {}", told(&ran));
-            }
+    let host = Host::new("dash");
+    for (code, good, bad) in [
+        ("date -d %v", "2024-01-05", ""),
+        ("chown %v missing || true", "0", ""),
+        ("ps -p %v || true", "1", "1\n1"),
+        (spares, "2", ""),
+    ] {
+        for value in [good, bad] {
+            host.write("value", value);
+            let ran = host.run_with(
+                "",
+                &format!("let v = probe \"cat value\"\nrun {}", quoted(code)),
+                &[],
+            );
+            assert_eq!(ran.status.success(), value == good, "{code}: {}", told(&ran));
         }
     }
 }
 
 #[test]
 fn error_trap_runs_only_where_bash_runs_it() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write("library", "trap 'save trap' ERR\nhelper() { fails; fine; }\n");
     let mut wrong = Vec::new();
     for start in [

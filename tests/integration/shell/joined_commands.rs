@@ -1,75 +1,6 @@
-//! A script gives the result of a run for a command that is put together from others.
+//! A command that is put together from others keeps its shell and its checks.
 
-use crate::local_host::{Host, Way, quoted, told};
-
-const INNER: [&str; 9] = [
-    "save %v",
-    "ls missing-%v &>/dev/null",
-    "save {a,b}%v",
-    "[[ %v == x* ]]",
-    "missing %v | grep -q x",
-    "fine <missing/%v",
-    "cd missing%v && fine",
-    "fails %v | cat",
-    "save {1..2}",
-];
-
-const OUTER: [&str; 5] = [
-    "cd . && $c",
-    "nice $c",
-    "$c || save other",
-    "! $c",
-    "$c && $c && [[ -d . ]]",
-];
-
-/// Definitions with OUTER, and their call with INNER.
-const ROUTES: [(&str, &str); 5] = [
-    ("verb ask(c: command) < require (succeeds OUTER) >", "ask INNER"),
-    (
-        "guard passes(c: command) < check succeeds OUTER >",
-        "require passes INNER",
-    ),
-    (
-        "fact works(c: command): bool < succeeds OUTER >\nverb ask(c: command) < require (works($c)) >",
-        "ask INNER",
-    ),
-    (
-        "verb ask(all: command...) < for c in $all < run OUTER > >",
-        "ask all=[\"fine\" INNER]",
-    ),
-    (
-        "verb last(d: command) < run \"true && $d\" >\nverb ask(c: command) < last OUTER >",
-        "ask INNER",
-    ),
-];
-
-#[test]
-fn inner_command_keeps_its_shell_and_checks() {
-    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
-    for (number, inner) in INNER.iter().enumerate() {
-        for (turn, (head, call)) in ROUTES.iter().enumerate() {
-            let outer = OUTER[(number + turn) % OUTER.len()];
-            let head = head.replace("OUTER", &format!("\"{outer}\""));
-            // The first call has another command, so that the second cannot share its code.
-            let first = call.replace(
-                "INNER",
-                if outer.starts_with('!') {
-                    "\"false $v\""
-                } else {
-                    "\"fine $v\""
-                },
-            );
-            let call = call.replace("INNER", &quoted(inner));
-            let block = format!("let v = probe \"echo \\\"x y\\\"\"\n{first}\n{call}");
-            let [run, script] = hosts.each_ref().map(|host| {
-                let ran = host.run_with(&head, &block, &[]);
-                assert_ne!(ran.status.code(), Some(3), "{}", told(&ran));
-                ((ran.status.code(), host.take("saved")), told(&ran))
-            });
-            assert_eq!(script.0, run.0, "{head}\n{block}\n{}\n{}", run.1, script.1);
-        }
-    }
-}
+use crate::local_host::{Host, quoted, told};
 
 #[test]
 fn parameter_gets_the_shell_that_its_value_needs() {
@@ -128,8 +59,8 @@ fn refusal_of_sudo_in_a_value_is_no_answer() {
 }
 
 #[test]
-fn script_reports_a_command_without_its_checks() {
-    let host = Host::new("dash", Way::Script);
+fn run_reports_a_command_without_its_checks() {
+    let host = Host::new("dash");
     for code in [
         "fails %v | cat",
         "[[ -d . ]] && fails %v",
@@ -152,9 +83,8 @@ fn script_reports_a_command_without_its_checks() {
 }
 
 #[test]
-fn script_takes_many_commands_and_values() {
-    let host = Host::new("dash", Way::Script);
-    host.replace_program("awk", "mawk");
+fn run_takes_many_commands_and_values() {
+    let host = Host::new("dash");
     let names = ["a", "b", "c", "d", "e", "f"];
     let head = names
         .map(|it| format!("param {it}: command = \"save {{{it},}}\"\n"))
@@ -190,13 +120,12 @@ fn script_takes_many_commands_and_values() {
             "{}",
             told(&ran)
         );
-        assert!(host.take("script").is_some_and(|it| it.len() < 400_000));
     }
 }
 
 #[test]
 fn check_warns_of_an_argument_that_only_the_last_step_gets() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (code, count) in [("fine && save", 1), ("cd bin && save", 0), ("save", 0)] {
         let runbook =
             format!("verb preview(c: command) < run \"$c --dry-run\" >\non a < preview \"{code}\" >");
@@ -242,10 +171,10 @@ const DECIDING: [(&str, &str); 7] = [
 
 #[test]
 fn value_gets_the_checks_of_the_written_word() {
-    let [run, script] = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    let host = Host::new("dash");
     for (value, code) in DECIDING {
-        let written = run.run(&format!("run {}", quoted(&code.replace("%v", value))));
-        let expected = (written.status.code(), run.take("saved"));
+        let written = host.run(&format!("run {}", quoted(&code.replace("%v", value))));
+        let expected = (written.status.code(), host.take("saved"));
         let routes = [
             "param v: string = VALUE; locally < STEP >",
             "param p: string = VALUE; verb go(v: string) < STEP >; locally < go $p >",
@@ -255,64 +184,13 @@ fn value_gets_the_checks_of_the_written_word() {
             let runbook = route
                 .replace("VALUE", &quoted(value))
                 .replace("STEP", &format!("run {}", quoted(code)));
-            let ran = script.run_whole(&runbook, &[]);
+            let ran = host.run_whole(&runbook, &[]);
             assert_eq!(
-                (ran.status.code(), script.take("saved")),
+                (ran.status.code(), host.take("saved")),
                 expected,
                 "{runbook}: {}",
                 told(&ran)
             );
         }
     }
-}
-
-#[test]
-fn script_warns_of_a_program_that_it_did_not_foresee() {
-    let host = Host::new("dash", Way::Script);
-    for (default, given, warns) in [
-        ("grep", "grep", false),
-        ("grep", "true", false),
-        ("true", "grep", true),
-    ] {
-        let head = format!("param v: string = \"{default}\"");
-        let ran = host.run_with(&head, "run \"$v -q name cluster.toml\"", &[&format!("v={given}")]);
-        assert_eq!(
-            (ran.status.code(), !ran.stderr.is_empty()),
-            (Some(0), warns),
-            "{}",
-            told(&ran)
-        );
-    }
-}
-
-#[test]
-fn all_defaults_together_have_a_variant() {
-    let names = ["a", "b", "c", "d", "e"];
-    let head = String::from_iter(names.map(|it| format!("param {it}: string = \"-eq\"\n")));
-    let tests = String::from_iter(names.map(|it| format!("[ 1 ${it} 1 ] && ")));
-    let ran = Host::new("dash", Way::Script).run_with(
-        &format!("{head}param p: string = \"grep\""),
-        &format!("run \"{tests}! $p -q x missing\""),
-        &[],
-    );
-    assert_eq!(ran.status.code(), Some(1), "{}", told(&ran));
-}
-
-#[test]
-fn variants_stay_few_and_hold_no_secret() {
-    let host = Host::new("dash", Way::Script);
-    let [short, long] = [1, 20].map(|uses| {
-        let head = "param p: string = \"grep\"; param c: command = \"! grep -q x missing\"";
-        let step = format!("run \"{}$c\"", "$p -q name cluster.toml && ".repeat(uses));
-        let ran = host.run_with(head, &step, &["p=true"]);
-        assert_eq!(ran.status.code(), Some(1), "{}", told(&ran));
-        host.take("script").expect("it was written").len()
-    });
-    assert!(long < 2 * short, "{short} {long}");
-
-    let inventory = host.take("cluster.toml").expect("it was written");
-    let secrets = "variables.db_password = \"S3CR3Tpw99\"\nvariables.tool = \"/opt/S3CR3Tpw99/grep\"\n";
-    host.write("cluster.toml", &format!("{secrets}{inventory}"));
-    host.run_whole("on a < run \"$tool x\" >", &[]);
-    assert!(!host.take("script").expect("it was written").contains("S3CR3T"));
 }

@@ -4,7 +4,7 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 
 /// The head of a runbook, the value, and what is given. `TEXT` is the name.
 const SOURCES: [(&str, &str, &str); 7] = [
@@ -74,9 +74,7 @@ fn try_removal(host: &Host, runbook: &str, given: &str, name: &str) -> ((bool, b
     let given = given.replace("TEXT", name);
     let given = Vec::from_iter(given.split_whitespace());
     let ran = host.run_whole(&runbook.replace("TEXT", name), &given);
-    // `expand` prints its warnings, and the script does not repeat them.
-    let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it))
-        || (host.way == Way::Script && !host.findings_of_whole(&runbook.replace("TEXT", name)).is_empty());
+    let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
     let outcome = (ran.status.success(), warns, host.file("data/neighbour").exists());
     (outcome, told(&ran))
 }
@@ -84,7 +82,7 @@ fn try_removal(host: &Host, runbook: &str, given: &str, name: &str) -> ((bool, b
 #[test]
 fn empty_name_removes_no_neighbour_in_silence() {
     let mut wrong = Vec::new();
-    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    let host = Host::new("dash");
     // Each pair of a name and a path comes once. The counts have no common factor, so the other parts take turns.
     for index in 0..NAMES.len() * PATHS.len() {
         let (head, value, given) = SOURCES[index % SOURCES.len()];
@@ -93,14 +91,13 @@ fn empty_name_removes_no_neighbour_in_silence() {
             .replace("VALUE", value)
             .replace("REST", path.1)
             .replace("REMOVE", REMOVALS[index % REMOVALS.len()]);
-        let host = &hosts[index % hosts.len()];
-        let ((_, warns, is_kept), output) = try_removal(host, &runbook, given, "");
+        let ((_, warns, is_kept), output) = try_removal(&host, &runbook, given, "");
         if !warns && !is_kept {
-            wrong.push(format!("{:?}, empty: {runbook}{output}", host.way));
+            wrong.push(format!("empty: {runbook}{output}"));
         }
-        let ((passes, _, is_kept), output) = try_removal(host, &runbook, given, "old");
+        let ((passes, _, is_kept), output) = try_removal(&host, &runbook, given, "old");
         if !passes || !is_kept {
-            wrong.push(format!("{:?}, not empty: {runbook}{output}", host.way));
+            wrong.push(format!("not empty: {runbook}{output}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -108,7 +105,7 @@ fn empty_name_removes_no_neighbour_in_silence() {
 
 #[test]
 fn empty_name_is_reported_only_on_its_way_to_a_removal() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (runbook, is_reported) in [
         (r#"param s: string = ""; on a < run "mv data/$s trash" >"#, true),
         (r#"param s: string = ""; on a < run "mv new data/$s" >"#, false),
@@ -188,11 +185,10 @@ fn empty_name_is_reported_only_on_its_way_to_a_removal() {
 
 #[test]
 fn empty_cell_passes_where_it_widens_no_removal() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for command in ["save data/${r.sub} && rm -f lock", "rm -f app${r.sub}.pid"] {
-            let ran = host.run(&format!("for r in [(row sub=\"\")] < run \"{command}\" >"));
-            assert!(ran.status.success(), "{:?} {command}: {}", host.way, told(&ran));
-        }
+    let host = Host::new("dash");
+    for command in ["save data/${r.sub} && rm -f lock", "rm -f app${r.sub}.pid"] {
+        let ran = host.run(&format!("for r in [(row sub=\"\")] < run \"{command}\" >"));
+        assert!(ran.status.success(), "{command}: {}", told(&ran));
     }
 }
 
@@ -206,12 +202,11 @@ fn spared_file_stays_in_every_spelling() {
         "for d in $all < if ($kept | trim) is not \"$d\" < BODY > >",
         "for d in ($all | where it is not $kept) < BODY >",
     ];
-    let hosts = [Way::Run, Way::Script].map(|way| Host::new("dash", way));
+    let host = Host::new("dash");
     let pairs = SPELLINGS
         .iter()
         .flat_map(|it| SPELLINGS.map(|other| (*it, other)));
     for (index, (item, kept)) in pairs.enumerate() {
-        let host = &hosts[index % hosts.len()];
         fs::create_dir_all(host.file("sbin")).expect("the folder is writable");
         host.write("sbin/rm", "#!/bin/sh\nsave \"$@\"\n");
         fs::set_permissions(host.file("sbin/rm"), fs::Permissions::from_mode(0o755)).expect("it is ours");
@@ -221,7 +216,7 @@ fn spared_file_stays_in_every_spelling() {
         );
         let ran = host.run(&block.replace("BODY", r#"run "sbin/rm $d""#));
         let removed = host.take("saved").unwrap_or_default();
-        assert!(!removed.contains(&format!("[{item}]")), "{:?} {block}", host.way);
+        assert!(!removed.contains(&format!("[{item}]")), "{block}");
         assert_eq!(ran.status.success(), item == kept, "{block}: {}", told(&ran));
         // Images and branches have slashes, too.
         let ran = host.run(&block.replace("BODY", r#"run "fine $d""#));

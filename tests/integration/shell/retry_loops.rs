@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::local_host::{Host, Way, quoted};
+use crate::local_host::{Host, quoted};
 
 /// `ASK` is the attempt.
 const LOOPS: [&str; 14] = [
@@ -44,7 +44,7 @@ fn warns(host: &Host, code: &str) -> bool {
 
 #[test]
 fn check_warns_if_a_loop_that_gives_up_ends_with_0() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for turns in LOOPS {
         for ending in ENDINGS {
             for attempt in ["fails now", "test -e missing"] {
@@ -58,7 +58,7 @@ fn check_warns_if_a_loop_that_gives_up_ends_with_0() {
 
 #[test]
 fn loop_that_may_end_without_success_draws_no_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for code in [
         "for i in 1 2; do if fine; then break; fi; sleep 1; done || true",
         "for i in 1 2; do if fine; then ok=1; break; fi; sleep 1; done; save; [ -n \"$ok\" ]",

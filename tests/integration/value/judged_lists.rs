@@ -1,6 +1,6 @@
-//! Conditions on all items of a list, in a run and in a script.
+//! Conditions on all items of a list.
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 
 /// Ways to demand that each of `LIST` is `ok`.
 const DEMANDS: [&str; 6] = [
@@ -12,55 +12,49 @@ const DEMANDS: [&str; 6] = [
     r#"require ((LIST | where it is not "ok" or it is "" | count) is 0)"#,
 ];
 
-fn hosts() -> [Host; 2] {
-    [Way::Run, Way::Script].map(|way| Host::new("dash", way))
-}
-
 fn assert_passes(host: &Host, guard: &str, passes: bool) {
     let ran = host.run(&format!("{guard}\nrun \"save x\""));
     let codes: &[i32] = if passes { &[0] } else { &[1, 4] };
     let is_right = host.take("saved").is_some() == passes && codes.contains(&ran.status.code().unwrap_or(-1));
-    assert!(is_right, "{:?} {guard}: {}", host.way, told(&ran));
+    assert!(is_right, "{guard}: {}", told(&ran));
 }
 
 #[test]
 fn empty_record_passes_no_guard_wherever_it_stands() {
-    for host in hosts() {
-        for output in ["ok\nok\n", "\nok\n", "ok\n\nok\n", "ok\n\n", "ok\r\n\r\n"] {
-            host.write("states", output);
-            for demand in DEMANDS {
-                let guard = demand.replace("LIST", r#"probe "cat states" | lines"#);
-                assert_passes(&host, &guard, output.lines().all(|it| it == "ok"));
-            }
+    let host = Host::new("dash");
+    for output in ["ok\nok\n", "\nok\n", "ok\n\nok\n", "ok\n\n", "ok\r\n\r\n"] {
+        host.write("states", output);
+        for demand in DEMANDS {
+            let guard = demand.replace("LIST", r#"probe "cat states" | lines"#);
+            assert_passes(&host, &guard, output.lines().all(|it| it == "ok"));
         }
     }
 }
 
 #[test]
 fn empty_last_line_stops_nothing_that_it_cannot_change() {
-    for host in hosts() {
-        host.write("states", "ok\n\n");
-        for list in [r#"probe "cat states" | trim | lines"#, r#""ok\n" | lines"#] {
-            for demand in DEMANDS {
-                assert_passes(&host, &demand.replace("LIST", list), true);
-            }
+    let host = Host::new("dash");
+    host.write("states", "ok\n\n");
+    for list in [r#"probe "cat states" | trim | lines"#, r#""ok\n" | lines"#] {
+        for demand in DEMANDS {
+            assert_passes(&host, &demand.replace("LIST", list), true);
         }
-        for guard in [
-            r#"require ((LIST | where it is "bad" | count) is 0)"#,
-            r#"require ((LIST | where it is not "bad" | count) at least 1)"#,
-            r#"require ((LIST | where it is not "" | where it is not "ok" | count) is 0)"#,
-            r#"require ((LIST | where it matches /ERR/ and not (it matches /benign/) | count) is 0)"#,
-            r#"require ((LIST | where not (it matches /^(ok|$)/) | count) is 0)"#,
-            r#"require ("ok" in (LIST | unique))"#,
-            r#"for s in (LIST) < if $s is not "" < require ($s is "ok") > >"#,
-            r#"for name in (LIST) < require ($name is not "bad") >"#,
-        ] {
-            assert_passes(
-                &host,
-                &guard.replace("LIST", r#"probe "cat states" | lines"#),
-                true,
-            );
-        }
+    }
+    for guard in [
+        r#"require ((LIST | where it is "bad" | count) is 0)"#,
+        r#"require ((LIST | where it is not "bad" | count) at least 1)"#,
+        r#"require ((LIST | where it is not "" | where it is not "ok" | count) is 0)"#,
+        r#"require ((LIST | where it matches /ERR/ and not (it matches /benign/) | count) is 0)"#,
+        r#"require ((LIST | where not (it matches /^(ok|$)/) | count) is 0)"#,
+        r#"require ("ok" in (LIST | unique))"#,
+        r#"for s in (LIST) < if $s is not "" < require ($s is "ok") > >"#,
+        r#"for name in (LIST) < require ($name is not "bad") >"#,
+    ] {
+        assert_passes(
+            &host,
+            &guard.replace("LIST", r#"probe "cat states" | lines"#),
+            true,
+        );
     }
 }
 
@@ -74,21 +68,20 @@ fn json_object_is_one_item_only_if_it_has_the_fields_of_one() {
         r#"for n in $j.nodes < for key in [error] < require (($n | get $key) is "no") > >"#,
         r#"for n in $j.nodes < require ("${n.error}" is "no") >"#,
     ];
-    for host in hosts() {
-        for (nodes, is_well) in [
-            (r#"{"n1": {}, "n2": {"error": "full"}}"#, false),
-            ("{}", false),
-            (r#"{"error": "no"}"#, true),
-            (r#"[{"error": "no"}]"#, true),
-        ] {
-            host.write("health", &format!(r#"{{"nodes": {nodes}}}"#));
-            for guard in guards {
-                assert_passes(
-                    &host,
-                    &format!("let j = probe \"cat health\" | json\n{guard}"),
-                    is_well,
-                );
-            }
+    let host = Host::new("dash");
+    for (nodes, is_well) in [
+        (r#"{"n1": {}, "n2": {"error": "full"}}"#, false),
+        ("{}", false),
+        (r#"{"error": "no"}"#, true),
+        (r#"[{"error": "no"}]"#, true),
+    ] {
+        host.write("health", &format!(r#"{{"nodes": {nodes}}}"#));
+        for guard in guards {
+            assert_passes(
+                &host,
+                &format!("let j = probe \"cat health\" | json\n{guard}"),
+                is_well,
+            );
         }
     }
 }
@@ -99,18 +92,17 @@ fn amount_in_another_spelling_is_not_left_out_of_a_maximum() {
         ("size", "5MB", ["9GiB", "4g", "1,5 gb", "3 items"]),
         ("duration", "3d", ["2w", "5D", "9 Days", "3 items"]),
     ];
-    for host in hosts() {
-        for (kind, small, others) in amounts {
-            for (other, before) in others.iter().flat_map(|it| [(it, ""), (it, "x ")]) {
-                for [one, two] in [[small, other], [other, small]] {
-                    host.write("amounts", &format!("x {one}\nx {two}\n"));
-                    let all = format!(r#"probe "cat amounts" | match "{before}{{n: {kind}}}" | get n"#);
-                    assert_passes(
-                        &host,
-                        &format!("require (({all} | max) is {small})"),
-                        *other == "3 items",
-                    );
-                }
+    let host = Host::new("dash");
+    for (kind, small, others) in amounts {
+        for (other, before) in others.iter().flat_map(|it| [(it, ""), (it, "x ")]) {
+            for [one, two] in [[small, other], [other, small]] {
+                host.write("amounts", &format!("x {one}\nx {two}\n"));
+                let all = format!(r#"probe "cat amounts" | match "{before}{{n: {kind}}}" | get n"#);
+                assert_passes(
+                    &host,
+                    &format!("require (({all} | max) is {small})"),
+                    *other == "3 items",
+                );
             }
         }
     }
@@ -118,83 +110,79 @@ fn amount_in_another_spelling_is_not_left_out_of_a_maximum() {
 
 #[test]
 fn loop_removes_nothing_if_the_file_to_keep_is_null() {
-    for host in hosts() {
-        for (kept, goes_on) in [("null", false), ("None", false), ("r2", true)] {
-            host.write("r1", "");
-            let removal = r#"for r in (probe "ls r1" | lines) < if $r is not $kept < run "rm $r" > >"#;
-            assert_passes(
-                &host,
-                &format!("let kept = probe \"echo {kept}\"\n{removal}"),
-                goes_on,
-            );
-            assert_eq!(host.take("r1").is_none(), goes_on);
-        }
+    let host = Host::new("dash");
+    for (kept, goes_on) in [("null", false), ("None", false), ("r2", true)] {
+        host.write("r1", "");
+        let removal = r#"for r in (probe "ls r1" | lines) < if $r is not $kept < run "rm $r" > >"#;
+        assert_passes(
+            &host,
+            &format!("let kept = probe \"echo {kept}\"\n{removal}"),
+            goes_on,
+        );
+        assert_eq!(host.take("r1").is_none(), goes_on);
     }
 }
 
 #[test]
 fn lone_size_doubts_other_sizes_and_nothing_else() {
-    for host in hosts() {
-        for (other, is_size) in [
-            ("9GiB", true),
-            ("900M", true),
-            ("age 5m", false),
-            ("52:3b:00 1k-blocks", false),
+    let host = Host::new("dash");
+    for (other, is_size) in [
+        ("9GiB", true),
+        ("900M", true),
+        ("age 5m", false),
+        ("52:3b:00 1k-blocks", false),
+    ] {
+        for text in [
+            format!("5MB {other}"),
+            format!("{other} / 5MB"),
+            format!("{other}\n5MB"),
         ] {
-            for text in [
-                format!("5MB {other}"),
-                format!("{other} / 5MB"),
-                format!("{other}\n5MB"),
-            ] {
-                host.write("sizes", &text);
-                let guard = r#"require ((probe "cat sizes" | match "{n: size}" | only | get n) is 5MB)"#;
-                assert_passes(&host, guard, !is_size);
-            }
+            host.write("sizes", &text);
+            let guard = r#"require ((probe "cat sizes" | match "{n: size}" | only | get n) is 5MB)"#;
+            assert_passes(&host, guard, !is_size);
         }
     }
 }
 
 #[test]
 fn parsed_object_does_not_pass_for_different_from_its_text() {
-    for host in hosts() {
-        assert_passes(&host, r#"require ((probe "echo {}" | json) is not "{}")"#, false);
-    }
+    let host = Host::new("dash");
+    assert_passes(&host, r#"require ((probe "echo {}" | json) is not "{}")"#, false);
 }
 
 #[test]
 fn invisible_characters_hide_no_word_from_a_guard() {
-    for host in hosts() {
-        // As from `grep --color`, `tput` for xterm and for screen, a Windows editor and a progress line.
-        for form in [
-            "\x1b[01;31m\x1b[KWORD\x1b[m\x1b[K",
-            "\x1b[31mWORD\x1b(B\x1b[m",
-            "\x1b[1mWORD\x1b[m\x0f",
-            "\u{feff}WORD",
-            "checking\rWORD",
-            "\x1b[31mWORD\x1b[0m\r\n",
-        ] {
-            for word in ["failed", "ok"] {
-                host.write("states", &form.replace("WORD", word));
-                for guard in [
-                    r#"$t is not "failed""#,
-                    r#"($t | lines | where it in [failed] | count) is 0"#,
-                    "not ($t matches /^failed$/)",
-                ] {
-                    assert_passes(
-                        &host,
-                        &format!("let t = probe \"cat states\"; require ({guard})"),
-                        word == "ok",
-                    );
-                }
+    let host = Host::new("dash");
+    // As from `grep --color`, `tput` for xterm and for screen, a Windows editor and a progress line.
+    for form in [
+        "\x1b[01;31m\x1b[KWORD\x1b[m\x1b[K",
+        "\x1b[31mWORD\x1b(B\x1b[m",
+        "\x1b[1mWORD\x1b[m\x0f",
+        "\u{feff}WORD",
+        "checking\rWORD",
+        "\x1b[31mWORD\x1b[0m\r\n",
+    ] {
+        for word in ["failed", "ok"] {
+            host.write("states", &form.replace("WORD", word));
+            for guard in [
+                r#"$t is not "failed""#,
+                r#"($t | lines | where it in [failed] | count) is 0"#,
+                "not ($t matches /^failed$/)",
+            ] {
+                assert_passes(
+                    &host,
+                    &format!("let t = probe \"cat states\"; require ({guard})"),
+                    word == "ok",
+                );
             }
         }
-        host.write("states", "lag 1\nlag \x1b[31m500\x1b[0m\n");
-        assert_passes(
-            &host,
-            r#"require ((probe "cat states" | match "lag {n: int}" | get n | max) is 1)"#,
-            false,
-        );
     }
+    host.write("states", "lag 1\nlag \x1b[31m500\x1b[0m\n");
+    assert_passes(
+        &host,
+        r#"require ((probe "cat states" | match "lag {n: int}" | get n | max) is 1)"#,
+        false,
+    );
 }
 
 #[test]
@@ -211,40 +199,38 @@ fn test_of_several_files_is_no_answer() {
 
 #[test]
 fn empty_list_is_not_printed_as_an_item() {
-    for host in hosts() {
-        for step in [
-            r"printf './old/%s\\n' $l | xargs -r rm -rf",
-            r"printf './old/%s\\0' $t | xargs -0 rm -rf",
-            r"echo $t | sed 's|^|./old/|' | grep old | xargs -r rm -rf",
-            r"echo $t | grep -Ev keep | sed 's|^|./old/|' | xargs -r rm -rf",
-            r"echo $t | sed 's|^|./old/|' | xargs -r rm -rf",
-            r"for f in ./old/*; do [ \$(basename \$f) = $t ] || rm -rf \$f || exit; done",
-            r"printf 'server %s;\\n' $l >log",
-        ] {
-            for name in ["", "x"] {
-                let block = format!("let t = probe \"echo {name}\"; let l = $t | lines; run \"{step}\"");
-                assert_passes(&host, &block, !name.is_empty());
-            }
+    let host = Host::new("dash");
+    for step in [
+        r"printf './old/%s\\n' $l | xargs -r rm -rf",
+        r"printf './old/%s\\0' $t | xargs -0 rm -rf",
+        r"echo $t | sed 's|^|./old/|' | grep old | xargs -r rm -rf",
+        r"echo $t | grep -Ev keep | sed 's|^|./old/|' | xargs -r rm -rf",
+        r"echo $t | sed 's|^|./old/|' | xargs -r rm -rf",
+        r"for f in ./old/*; do [ \$(basename \$f) = $t ] || rm -rf \$f || exit; done",
+        r"printf 'server %s;\\n' $l >log",
+    ] {
+        for name in ["", "x"] {
+            let block = format!("let t = probe \"echo {name}\"; let l = $t | lines; run \"{step}\"");
+            assert_passes(&host, &block, !name.is_empty());
         }
     }
 }
 
 #[test]
 fn count_of_bad_rows_doubts_a_different_case() {
-    for host in hosts() {
-        for state in ["up", "failed", "FAILED"] {
-            host.write("states", &format!("n,s\nx,{state}\n"));
-            for demand in [
-                r#"require ((TABLE | where s is "failed" | count) is 0)"#,
-                r#"require ((TABLE | where s is not "failed" | count) at least 1)"#,
-                r#"let bad = TABLE | where s in [failed down]; if ($bad | count) more than 0 < fail "x" >"#,
-            ] {
-                assert_passes(
-                    &host,
-                    &demand.replace("TABLE", r#"probe "cat states" | csv"#),
-                    state == "up",
-                );
-            }
+    let host = Host::new("dash");
+    for state in ["up", "failed", "FAILED"] {
+        host.write("states", &format!("n,s\nx,{state}\n"));
+        for demand in [
+            r#"require ((TABLE | where s is "failed" | count) is 0)"#,
+            r#"require ((TABLE | where s is not "failed" | count) at least 1)"#,
+            r#"let bad = TABLE | where s in [failed down]; if ($bad | count) more than 0 < fail "x" >"#,
+        ] {
+            assert_passes(
+                &host,
+                &demand.replace("TABLE", r#"probe "cat states" | csv"#),
+                state == "up",
+            );
         }
     }
 }

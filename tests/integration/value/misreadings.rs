@@ -2,9 +2,8 @@
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
-use std::process::Command;
 
-use crate::local_host::{Host, SHELLS, Way, told};
+use crate::local_host::{Host, told};
 use crate::support::program;
 
 /// Output, a value that is read from it as `$v`, and the words that reach a command. `None` if the step must stop.
@@ -3490,22 +3489,16 @@ fn what_a_runbook_saves_is_right_or_it_stops() {
 
 /// Each row has what the file `value` holds, a runbook, and what that saves unless it must stop.
 fn assert_saves(rows: &[(&str, String, Option<&str>)]) {
-    let try_all = |way| {
-        let (host, mut wrong) = (Host::new("dash", way), Vec::new());
-        for (output, runbook, saved) in rows {
-            host.write("value", output);
-            let ran = host.run_whole(runbook, &[]);
-            let codes: &[i32] = if saved.is_some() { &[0] } else { &[1, 4] };
-            if host.take("saved").as_deref() != *saved || !codes.contains(&ran.status.code().unwrap_or(-1)) {
-                wrong.push(format!("{way:?} {output} {runbook}: {}", told(&ran)));
-            }
+    let (host, mut wrong) = (Host::new("dash"), Vec::new());
+    for (output, runbook, saved) in rows {
+        host.write("value", output);
+        let ran = host.run_whole(runbook, &[]);
+        let codes: &[i32] = if saved.is_some() { &[0] } else { &[1, 4] };
+        if host.take("saved").as_deref() != *saved || !codes.contains(&ran.status.code().unwrap_or(-1)) {
+            wrong.push(format!("{output} {runbook}: {}", told(&ran)));
         }
-        assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    };
-    std::thread::scope(|scope| {
-        scope.spawn(|| try_all(Way::Run));
-        try_all(Way::Script);
-    });
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 #[test]
@@ -3550,53 +3543,47 @@ fn template_takes_no_start_of_a_longer_name() {
 
 #[test]
 fn output_file_is_kept_after_an_accepted_status() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("target", "old");
-        fs::set_permissions(host.file("target"), fs::Permissions::from_mode(0o600)).expect("it is ours");
-        symlink("target", host.file("link")).expect("the folder is writable");
-        assert!(!host.run(r#"run "fails" output-file=link"#).status.success());
-        assert_eq!(fs::read_to_string(host.file("target")).expect("it stays"), "old");
-        assert!(
-            host.run(r#"run "fails" ok=[0 3] output-file=link"#)
-                .status
-                .success()
-        );
-        let mode = host
-            .file("target")
-            .metadata()
-            .expect("it is there")
-            .permissions()
-            .mode();
-        assert_eq!(
-            (host.take("target").as_deref(), mode & 0o777),
-            (Some("word\n"), 0o600),
-            "{:?}",
-            host.way
-        );
-    }
+    let host = Host::new("dash");
+    host.write("target", "old");
+    fs::set_permissions(host.file("target"), fs::Permissions::from_mode(0o600)).expect("it is ours");
+    symlink("target", host.file("link")).expect("the folder is writable");
+    assert!(!host.run(r#"run "fails" output-file=link"#).status.success());
+    assert_eq!(fs::read_to_string(host.file("target")).expect("it stays"), "old");
+    assert!(
+        host.run(r#"run "fails" ok=[0 3] output-file=link"#)
+            .status
+            .success()
+    );
+    let mode = host
+        .file("target")
+        .metadata()
+        .expect("it is there")
+        .permissions()
+        .mode();
+    assert_eq!(
+        (host.take("target").as_deref(), mode & 0o777),
+        (Some("word\n"), 0o600)
+    );
 }
 
 /// Runs a step with each given value, which must pass, with a warning if it is marked as doubtful.
-fn assert_warns_of_given(ways: &[Way], (parameter, step): (&str, &str), values: &[(&str, bool)]) {
-    for host in ways.iter().map(|way| Host::new("dash", *way)) {
-        for &(given, is_doubtful) in values {
-            let ran = host.run_with(parameter, step, &[given]);
-            let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
-            assert_eq!(
-                (ran.status.success(), warns),
-                (true, is_doubtful),
-                "{:?} {given}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
+fn assert_warns_of_given((parameter, step): (&str, &str), values: &[(&str, bool)]) {
+    let host = Host::new("dash");
+    for &(given, is_doubtful) in values {
+        let ran = host.run_with(parameter, step, &[given]);
+        let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
+        assert_eq!(
+            (ran.status.success(), warns),
+            (true, is_doubtful),
+            "{given}: {}",
+            told(&ran)
+        );
     }
 }
 
 #[test]
 fn given_list_is_not_cut_inside_an_item_in_silence() {
     assert_warns_of_given(
-        &[Way::Run, Way::Script],
         ("param d: path... = [x]", r#"run "save $d""#),
         &[
             ("d=a b", false),
@@ -3617,7 +3604,6 @@ fn given_list_is_not_cut_inside_an_item_in_silence() {
 #[test]
 fn given_path_that_would_mean_other_files_draws_a_warning() {
     assert_warns_of_given(
-        &[Way::Run, Way::Script],
         ("param d: string = \"x\"", r#"run "test ! -e $d/missing""#),
         &[
             ("d=old", false),
@@ -3641,14 +3627,12 @@ fn given_path_that_would_mean_other_files_draws_a_warning() {
 
 #[test]
 fn given_pattern_is_not_plain_text_in_silence() {
-    // A script prints what it sends, and the text for bash has the word "warning" in it.
-    for (step, ways) in [
-        (r#"run "case a in $p) : ;; esac""#, &[Way::Run, Way::Script][..]),
-        (r#"run "f=a && echo \${f%%$p}""#, &[Way::Run, Way::Script]),
-        (r#"run "[[ a == $p ]] || true""#, &[Way::Run]),
+    for step in [
+        r#"run "case a in $p) : ;; esac""#,
+        r#"run "f=a && echo \${f%%$p}""#,
+        r#"run "[[ a == $p ]] || true""#,
     ] {
         assert_warns_of_given(
-            ways,
             ("param p: string = \"x\"", step),
             &[("p=a", false), ("p=a*", true), ("p=a?", true), ("p=a[12]", true)],
         );
@@ -3658,7 +3642,7 @@ fn given_pattern_is_not_plain_text_in_silence() {
 #[test]
 fn node_variable_that_needs_a_shell_draws_a_warning() {
     for (text, is_reported) in [("~/old", true), ("*.log", true), ("old", false)] {
-        let host = Host::new("dash", Way::Run);
+        let host = Host::new("dash");
         let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
         let node = format!("nodes.z = {{ connection = \"local\", old = \"{text}\" }}");
         host.write("cluster.toml", &format!("{inventory}\n{node}\n"));
@@ -3675,41 +3659,35 @@ fn node_variable_that_needs_a_shell_draws_a_warning() {
 
 #[test]
 fn inventory_variable_answers_as_its_literal() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
-        let variables = "variables.flag = true\nvariables.weight = 10\nvariables.ratio = 1.10\n";
-        host.write("cluster.toml", &format!("{inventory}\n{variables}"));
-        assert!(
-            host.run(r#"require ((probe "echo 10.0") is $weight)"#)
-                .status
-                .success()
-        );
-        for (variable, literal) in [("$flag", "yes"), ("$weight", "10")] {
-            for output in ["", "t", "TRUE", "10", "10.0", "11", "ERROR"] {
-                let passes = |value: &str| {
-                    let block = format!("require ((probe \"echo {output}\") is not {value})");
-                    host.run(&block).status.success()
-                };
-                assert_eq!(
-                    passes(variable),
-                    passes(literal),
-                    "{:?} {variable} {output}",
-                    host.way
-                );
-            }
+    let host = Host::new("dash");
+    let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
+    let variables = "variables.flag = true\nvariables.weight = 10\nvariables.ratio = 1.10\n";
+    host.write("cluster.toml", &format!("{inventory}\n{variables}"));
+    assert!(
+        host.run(r#"require ((probe "echo 10.0") is $weight)"#)
+            .status
+            .success()
+    );
+    for (variable, literal) in [("$flag", "yes"), ("$weight", "10")] {
+        for output in ["", "t", "TRUE", "10", "10.0", "11", "ERROR"] {
+            let passes = |value: &str| {
+                let block = format!("require ((probe \"echo {output}\") is not {value})");
+                host.run(&block).status.success()
+            };
+            assert_eq!(passes(variable), passes(literal), "{variable} {output}");
         }
-        host.run(r#"run "cat >saved" input="""{"on": $flag}\n""""#);
-        assert_eq!(host.take("saved").as_deref(), Some("{\"on\": true}\n"));
-        for (limit, is_reported) in [("$ratio", true), ("$weight", false)] {
-            let block = format!("let n = probe \"id\" | lines | count\nrequire ($n / 4 at most {limit})");
-            assert_eq!(!host.findings(&block).is_empty(), is_reported, "{limit}");
-        }
+    }
+    host.run(r#"run "cat >saved" input="""{"on": $flag}\n""""#);
+    assert_eq!(host.take("saved").as_deref(), Some("{\"on\": true}\n"));
+    for (limit, is_reported) in [("$ratio", true), ("$weight", false)] {
+        let block = format!("let n = probe \"id\" | lines | count\nrequire ($n / 4 at most {limit})");
+        assert_eq!(!host.findings(&block).is_empty(), is_reported, "{limit}");
     }
 }
 
 #[test]
 fn environment_that_needs_a_shell_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
     for (value, is_doubtful) in [
         ("/opt:$CONF", true),
@@ -3731,7 +3709,7 @@ fn environment_that_needs_a_shell_draws_a_warning() {
 
 #[test]
 fn comment_after_a_command_swallows_no_line_in_silence() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (line, swallows) in [("save a # old \\", true), ("save 'a # b' \\", false)] {
         let findings = host.findings(&format!("run \"\"\"\nset -e\n{line}\nsave b\n\"\"\""));
         assert_eq!(
@@ -3745,7 +3723,6 @@ fn comment_after_a_command_swallows_no_line_in_silence() {
 #[test]
 fn given_options_are_not_one_argument_in_silence() {
     assert_warns_of_given(
-        &[Way::Run, Way::Script],
         ("param opts: string = \"-a\"", r#"run "save $opts f""#),
         &[
             ("opts=-b", false),
@@ -3759,7 +3736,6 @@ fn given_options_are_not_one_argument_in_silence() {
 #[test]
 fn given_order_of_nodes_is_not_lost_in_silence() {
     assert_warns_of_given(
-        &[Way::Run],
         (
             "param order: nodes\non $order serially < run \"save $node\" >",
             r#"run "save a""#,
@@ -3770,7 +3746,6 @@ fn given_order_of_nodes_is_not_lost_in_silence() {
 
 #[test]
 fn given_path_is_followed_through_let() {
-    let ways = [Way::Run, Way::Script];
     let parameter = "param n: string = \"v1\"";
     let values = [("n=", true), ("n=*", true), ("n=v2", false)];
     for step in [
@@ -3779,14 +3754,13 @@ fn given_path_is_followed_through_let() {
         r#"let p = $n | trim; run "rm -f rel/$p || true""#,
         r#"for p in [$n c] < run "rm -f rel/$p || true" >"#,
     ] {
-        assert_warns_of_given(&ways, (parameter, step), &values);
+        assert_warns_of_given((parameter, step), &values);
     }
 }
 
 #[test]
 fn given_command_draws_the_warnings_of_a_written_one() {
     assert_warns_of_given(
-        &[Way::Run],
         ("param c: command", "run $c"),
         &[("c=echo ab", false), (r"c=echo 'a\nb'", true)],
     );
@@ -3794,106 +3768,85 @@ fn given_command_draws_the_warnings_of_a_written_one() {
 
 #[test]
 fn parameter_that_is_given_twice_is_refused() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        let ran = host.run_with("param p: string", "run \"save $p\"", &["p=a", "p=b"]);
-        assert_eq!(
-            (ran.status.code(), host.take("saved")),
-            (Some(2), None),
-            "{}",
-            told(&ran)
-        );
-    }
+    let host = Host::new("dash");
+    let ran = host.run_with("param p: string", "run \"save $p\"", &["p=a", "p=b"]);
+    assert_eq!(
+        (ran.status.code(), host.take("saved")),
+        (Some(2), None),
+        "{}",
+        told(&ran)
+    );
 }
 
 #[test]
-fn value_file_is_read_alike_by_run_and_script() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (kind, file, saved) in [
-            ("string...", "\u{feff}n1\r\nn2\r\n", "[n1][n2]"),
-            ("string...", "[fd00::1]\n[fd00::2]\n", "[[fd00::1]][[fd00::2]]"),
-            ("string", "a\nb\n\n", "[a\nb\n]"),
-            ("int", "7\n\n", "[7]"),
-        ] {
-            host.write("given", file);
-            let default = if kind == "string..." {
-                "[x]"
-            } else if kind == "int" {
-                "1"
-            } else {
-                "x"
-            };
-            let ran = host.run_with(
-                &format!("param d: {kind} = {default}"),
-                r#"run "save $d""#,
-                &["d=@given"],
-            );
-            assert_eq!(
-                host.take("saved").as_deref(),
-                Some(saved),
-                "{:?}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
+fn value_file_is_read_by_the_type_of_its_parameter() {
+    let host = Host::new("dash");
+    for (kind, file, saved) in [
+        ("string...", "\u{feff}n1\r\nn2\r\n", "[n1][n2]"),
+        ("string...", "[fd00::1]\n[fd00::2]\n", "[[fd00::1]][[fd00::2]]"),
+        ("string", "a\nb\n\n", "[a\nb\n]"),
+        ("int", "7\n\n", "[7]"),
+    ] {
+        host.write("given", file);
+        let default = if kind == "string..." {
+            "[x]"
+        } else if kind == "int" {
+            "1"
+        } else {
+            "x"
+        };
+        let ran = host.run_with(
+            &format!("param d: {kind} = {default}"),
+            r#"run "save $d""#,
+            &["d=@given"],
+        );
+        assert_eq!(host.take("saved").as_deref(), Some(saved), "{}", told(&ran));
     }
 }
 
 #[test]
 fn value_file_that_cannot_be_read_is_never_the_value() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("binary", "a\0b");
-        for (given, saved) in [
-            ("@./missing", None),
-            ("@/missing", None),
-            ("@~/missing", None),
-            ("@missing.pem", None),
-            ("@MISSING.PEM", None),
-            ("@/dev/null", Some("[]")),
-            ("@bin/missing", None),
-            ("@binary", None),
-            ("@daily", Some("[@daily]")),
-            ("@list", Some("[@list]")),
-            ("@8.8.8.8", Some("[@8.8.8.8]")),
-            ("@scope/name", Some("[@scope/name]")),
-        ] {
-            let ran = host.run_with(
-                "param d: string = x",
-                r#"run "save $d""#,
-                &[&format!("d={given}")],
-            );
-            let found = (ran.status.success(), host.take("saved"));
-            assert_eq!(
-                (found.0, found.1.as_deref()),
-                (saved.is_some(), saved),
-                "{:?} {given}",
-                host.way
-            );
-        }
+    let host = Host::new("dash");
+    host.write("binary", "a\0b");
+    for (given, saved) in [
+        ("@./missing", None),
+        ("@/missing", None),
+        ("@~/missing", None),
+        ("@missing.pem", None),
+        ("@MISSING.PEM", None),
+        ("@/dev/null", Some("[]")),
+        ("@bin/missing", None),
+        ("@binary", None),
+        ("@daily", Some("[@daily]")),
+        ("@list", Some("[@list]")),
+        ("@8.8.8.8", Some("[@8.8.8.8]")),
+        ("@scope/name", Some("[@scope/name]")),
+    ] {
+        let ran = host.run_with(
+            "param d: string = x",
+            r#"run "save $d""#,
+            &[&format!("d={given}")],
+        );
+        let found = (ran.status.success(), host.take("saved"));
+        assert_eq!((found.0, found.1.as_deref()), (saved.is_some(), saved), "{given}");
     }
 }
 
 #[test]
 fn secret_of_several_lines_keeps_its_last_line_end() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (file, sent) in [
-            ("word\n", "word"),
-            ("BEGIN\nEND\n", "BEGIN\nEND\n"),
-            ("BEGIN\nEND", "BEGIN\nEND"),
-        ] {
-            host.write("key", file);
-            let ran = host.run_with(
-                "param key: secret",
-                r#"run "cat >saved" input=$key"#,
-                &["key=@key"],
-            );
-            assert_eq!(
-                host.take("saved").as_deref(),
-                Some(sent),
-                "{:?}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for (file, sent) in [
+        ("word\n", "word"),
+        ("BEGIN\nEND\n", "BEGIN\nEND\n"),
+        ("BEGIN\nEND", "BEGIN\nEND"),
+    ] {
+        host.write("key", file);
+        let ran = host.run_with(
+            "param key: secret",
+            r#"run "cat >saved" input=$key"#,
+            &["key=@key"],
+        );
+        assert_eq!(host.take("saved").as_deref(), Some(sent), "{}", told(&ran));
     }
 }
 
@@ -3922,28 +3875,21 @@ fn empty_value_reaches_no_path_through_the_shell() {
         r#"printf '%s\\0' $v | xargs -0 -I{} rm -r old/{}"#,
         r#"drop() { rm -r \"old/\$2\"; } && drop x $v"#,
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (command, value) in commands.iter().flat_map(|it| [(it, ""), (it, "r1")]) {
-            fs::create_dir_all(host.file("old/r1")).expect("the folder is writable");
-            host.write("value", value);
-            let ran = host.run(&format!(
-                "let v = probe \"cat value\"\nlet list = [$v]\nrun \"{command}\""
-            ));
-            let found = (ran.status.success(), host.file("old").exists());
-            assert_eq!(
-                found,
-                (!value.is_empty(), true),
-                "{:?} {command}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for (command, value) in commands.iter().flat_map(|it| [(it, ""), (it, "r1")]) {
+        fs::create_dir_all(host.file("old/r1")).expect("the folder is writable");
+        host.write("value", value);
+        let ran = host.run(&format!(
+            "let v = probe \"cat value\"\nlet list = [$v]\nrun \"{command}\""
+        ));
+        let found = (ran.status.success(), host.file("old").exists());
+        assert_eq!(found, (!value.is_empty(), true), "{command}: {}", told(&ran));
     }
 }
 
 #[test]
 fn value_behind_an_escaped_dollar_is_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (command, is_reported) in [
         (r"save \$((days * 24))", true),
         (r"save \${days%0}", true),
@@ -3983,16 +3929,15 @@ fn mask_of_a_secret_is_never_written_back() {
         r#"let w = "x$v"; run "save $w""#,
         r#"for w in ($v | lines) < run "save $w" >"#,
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("key", "hunter2\n");
-        for (value, is_sent) in [("key=hunter2", false), ("# *** managed ***", true)] {
-            host.write("value", value);
-            for step in steps {
-                let block = format!("let v = probe \"cat value\"\n{step}");
-                let ran = host.run_with("param key: secret", &block, &["key=@key"]);
-                let found = (ran.status.success(), host.take("saved").is_some());
-                assert_eq!(found, (is_sent, is_sent), "{:?} {step}: {}", host.way, told(&ran));
-            }
+    let host = Host::new("dash");
+    host.write("key", "hunter2\n");
+    for (value, is_sent) in [("key=hunter2", false), ("# *** managed ***", true)] {
+        host.write("value", value);
+        for step in steps {
+            let block = format!("let v = probe \"cat value\"\n{step}");
+            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+            let found = (ran.status.success(), host.take("saved").is_some());
+            assert_eq!(found, (is_sent, is_sent), "{step}: {}", told(&ran));
         }
     }
 }
@@ -4010,20 +3955,13 @@ fn mask_of_a_secret_decides_no_comparison() {
         (r#"lines | where it is not "shop""#, Some("[2]")),
         (r#"lines | where it matches /^sh/"#, Some("[1]")),
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("key", "postgres\n");
-        host.write("value", "name\npostgres\nshop");
-        for (filter, saved) in filters {
-            let block = format!("let n = probe \"cat value\" input=$key | {filter} | count\nrun \"save $n\"");
-            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
-            assert_eq!(
-                host.take("saved").as_deref(),
-                saved,
-                "{:?} {filter}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    host.write("key", "postgres\n");
+    host.write("value", "name\npostgres\nshop");
+    for (filter, saved) in filters {
+        let block = format!("let n = probe \"cat value\" input=$key | {filter} | count\nrun \"save $n\"");
+        let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+        assert_eq!(host.take("saved").as_deref(), saved, "{filter}: {}", told(&ran));
     }
 }
 
@@ -4055,35 +3993,27 @@ fn mask_of_a_secret_changes_no_result_of_a_filter() {
         ),
         ("PIN LAG\n2024 1", "columns | get lag", Some("[1]")),
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("key", "2024\n");
-        for (output, filter, saved) in cases {
-            host.write("value", output);
-            let block = format!("let n = probe \"cat value\" input=$key | {filter}\nrun \"save $n\"");
-            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
-            let context = format!("{:?} {filter}: {}", host.way, told(&ran));
-            assert_eq!(host.take("saved").as_deref(), saved, "{context}");
-            assert_ne!(ran.status.code(), Some(2), "{context}");
-        }
+    let host = Host::new("dash");
+    host.write("key", "2024\n");
+    for (output, filter, saved) in cases {
+        host.write("value", output);
+        let block = format!("let n = probe \"cat value\" input=$key | {filter}\nrun \"save $n\"");
+        let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+        let context = format!("{filter}: {}", told(&ran));
+        assert_eq!(host.take("saved").as_deref(), saved, "{context}");
+        assert_ne!(ran.status.code(), Some(2), "{context}");
     }
 }
 
 #[test]
 fn mask_of_several_lines_changes_no_count() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("key", "first\nsecond\n");
-        host.write("value", "start\nfirst\nsecond\nend");
-        for (filter, saved) in [("count", None), ("first", Some("[start]"))] {
-            let block = format!("let n = probe \"cat value\" input=$key | lines | {filter}\nrun \"save $n\"");
-            let ran = host.run_with("param key: secret", &block, &["key=@key"]);
-            assert_eq!(
-                host.take("saved").as_deref(),
-                saved,
-                "{:?}: {}",
-                host.way,
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    host.write("key", "first\nsecond\n");
+    host.write("value", "start\nfirst\nsecond\nend");
+    for (filter, saved) in [("count", None), ("first", Some("[start]"))] {
+        let block = format!("let n = probe \"cat value\" input=$key | lines | {filter}\nrun \"save $n\"");
+        let ran = host.run_with("param key: secret", &block, &["key=@key"]);
+        assert_eq!(host.take("saved").as_deref(), saved, "{}", told(&ran));
     }
 }
 
@@ -4105,43 +4035,41 @@ exec sh -c "$text"
         ("a\nb", false),
         ("", false),
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("bin/sudo", sudo);
-        fs::set_permissions(host.file("bin/sudo"), fs::Permissions::from_mode(0o755)).expect("it is ours");
-        for wrapper in [
-            "sudo -i",
-            "sudo -iupostgres",
-            "timeout 9 sudo --shell",
-            r"AS='sudo -i' && \$AS",
-            "sudo -n",
-        ] {
-            for (value, survives) in values {
-                host.write("value", value);
-                let block = format!("let v = probe \"cat value\"\nrun \"{wrapper} save $v\"");
-                let ran = host.run_with("", &block, &[]);
-                let wanted = (survives || wrapper == "sudo -n").then(|| format!("[{value}]"));
-                assert_eq!(host.take("saved"), wanted, "{wrapper} {value}: {}", told(&ran));
-            }
+    let host = Host::new("dash");
+    host.write("bin/sudo", sudo);
+    fs::set_permissions(host.file("bin/sudo"), fs::Permissions::from_mode(0o755)).expect("it is ours");
+    for wrapper in [
+        "sudo -i",
+        "sudo -iupostgres",
+        "timeout 9 sudo --shell",
+        r"AS='sudo -i' && \$AS",
+        "sudo -n",
+    ] {
+        for (value, survives) in values {
+            host.write("value", value);
+            let block = format!("let v = probe \"cat value\"\nrun \"{wrapper} save $v\"");
+            let ran = host.run_with("", &block, &[]);
+            let wanted = (survives || wrapper == "sudo -n").then(|| format!("[{value}]"));
+            assert_eq!(host.take("saved"), wanted, "{wrapper} {value}: {}", told(&ran));
         }
     }
 }
 
 #[test]
 fn json_beside_a_secret_gets_its_own_words() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("key", "hunter2\n");
-        let step = r#"run "cat >saved" input="""{"k":"$key","a": $x}""""#;
-        host.run_with("param key: secret\nparam x: bool = no", step, &["key=@key"]);
-        assert_eq!(
-            host.take("saved").as_deref(),
-            Some(r#"{"k":"hunter2","a": false}"#)
-        );
-    }
+    let host = Host::new("dash");
+    host.write("key", "hunter2\n");
+    let step = r#"run "cat >saved" input="""{"k":"$key","a": $x}""""#;
+    host.run_with("param key: secret\nparam x: bool = no", step, &["key=@key"]);
+    assert_eq!(
+        host.take("saved").as_deref(),
+        Some(r#"{"k":"hunter2","a": false}"#)
+    );
 }
 
 #[test]
 fn denied_answer_is_followed_through_names() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (head, step, condition) in [
         ("", "let bad = SEARCH", "$bad"),
         ("fact bad: bool < SEARCH >", "", "bad"),
@@ -4169,7 +4097,7 @@ fn denied_answer_is_followed_through_names() {
 
 #[test]
 fn no_of_a_search_that_leads_to_a_change_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let search = r#"succeeds "cat role | grep -q primary""#;
     for (runbook, warns) in [
         (
@@ -4195,15 +4123,14 @@ fn no_of_a_search_that_leads_to_a_change_draws_a_warning() {
 
 #[test]
 fn exclusion_in_a_given_set_takes_its_node_out_or_is_refused() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (given, saved) in [
-            ("p=a,b!a", Some("[b]")),
-            ("p=a,b!a.example.com", Some("[b]")),
-            ("p=a,b!aa", None),
-        ] {
-            let ran = host.run_whole("param p: nodes = a\non $p < run \"save $node\" >", &[given]);
-            assert_eq!(host.take("saved").as_deref(), saved, "{given}: {}", told(&ran));
-        }
+    let host = Host::new("dash");
+    for (given, saved) in [
+        ("p=a,b!a", Some("[b]")),
+        ("p=a,b!a.example.com", Some("[b]")),
+        ("p=a,b!aa", None),
+    ] {
+        let ran = host.run_whole("param p: nodes = a\non $p < run \"save $node\" >", &[given]);
+        assert_eq!(host.take("saved").as_deref(), saved, "{given}: {}", told(&ran));
     }
 }
 
@@ -4216,17 +4143,16 @@ fn step_with_a_missing_file_changes_nothing() {
         r#"probe "id" output-file=$empty"#,
         r#"copy "it.runbook" to $empty"#,
     ];
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for step in steps {
-            let block = format!("let empty = probe \"true\"\nnote \"$empty$given\"\n{step}\nrun \"save x\"");
-            let ran = host.run_whole(&format!("param given: path = x\non a <\n{block}\n>"), &["given="]);
-            assert_eq!(
-                (ran.status.success(), host.take("saved")),
-                (false, None),
-                "{step}: {}",
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for step in steps {
+        let block = format!("let empty = probe \"true\"\nnote \"$empty$given\"\n{step}\nrun \"save x\"");
+        let ran = host.run_whole(&format!("param given: path = x\non a <\n{block}\n>"), &["given="]);
+        assert_eq!(
+            (ran.status.success(), host.take("saved")),
+            (false, None),
+            "{step}: {}",
+            told(&ran)
+        );
     }
 }
 
@@ -4235,16 +4161,15 @@ fn order_waits_for_a_leader_that_is_an_empty_text() {
     let runbook = r#"
         fact leader: string < on any all_nodes < probe "sh ask" > >
         on a + b serially, leader last < run "echo $node >>saved" >"#;
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
-        let ran = host.run_whole(runbook, &[]);
-        assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
-    }
+    let host = Host::new("dash");
+    host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
+    let ran = host.run_whole(runbook, &[]);
+    assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
 }
 
 #[test]
 fn count_of_a_search_for_processes_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (search, warns) in [
         ("ps -C x", true),
         ("ps -p 1", true),
@@ -4260,16 +4185,15 @@ fn order_waits_for_a_leader_that_is_an_empty_set() {
     let runbook = r#"
         fact leader: nodes < on any all_nodes < probe "sh ask" | lines > >
         on a + b serially, leader last < run "echo $node >>saved" >"#;
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
-        let ran = host.run_whole(runbook, &[]);
-        assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
-    }
+    let host = Host::new("dash");
+    host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
+    let ran = host.run_whole(runbook, &[]);
+    assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
 }
 
 #[test]
 fn empty_inventory_variable_is_followed_to_a_removal() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write(
         "cluster.toml",
         "name = \"c\"\n[nodes.a]\nconnection = \"local\"\nsub = \"\"\n",
@@ -4306,32 +4230,27 @@ fn empty_inventory_variable_is_followed_to_a_removal() {
 
 #[test]
 fn empty_given_leader_excludes_no_node_in_silence() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for kind in ["string", "nodes"] {
-            let runbook = format!("param leader: {kind}\non web - $leader < run \"save x\" >");
-            let ran = host.run_whole(&runbook, &["leader="]);
-            assert!(
-                !ran.status.success() && host.take("saved").is_none(),
-                "{}",
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for kind in ["string", "nodes"] {
+        let runbook = format!("param leader: {kind}\non web - $leader < run \"save x\" >");
+        let ran = host.run_whole(&runbook, &["leader="]);
+        assert!(
+            !ran.status.success() && host.take("saved").is_none(),
+            "{}",
+            told(&ran)
+        );
     }
 }
 
 #[test]
 fn empty_given_exception_draws_a_warning() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for (default, given, warns) in [("z", "kept=", true), ("z", "kept=w", false), ("", "kept=", false)] {
-            let body = r#"on a < for name in [x y] < if $name is not $kept < run "save $name" > > >"#;
-            let ran = host.run_whole(&format!("param kept: string = {default:?}\n{body}"), &[given]);
-            let has_warned = match host.way {
-                Way::Script => !ran.stderr.is_empty(),
-                _ => told(&ran).contains("check::misleading"),
-            };
-            let found = (host.take("saved"), has_warned);
-            assert_eq!(found, (Some("[x][y]".to_owned()), warns), "{}", told(&ran));
-        }
+    let host = Host::new("dash");
+    for (default, given, warns) in [("z", "kept=", true), ("z", "kept=w", false), ("", "kept=", false)] {
+        let body = r#"on a < for name in [x y] < if $name is not $kept < run "save $name" > > >"#;
+        let ran = host.run_whole(&format!("param kept: string = {default:?}\n{body}"), &[given]);
+        let has_warned = told(&ran).contains("check::misleading");
+        let found = (host.take("saved"), has_warned);
+        assert_eq!(found, (Some("[x][y]".to_owned()), warns), "{}", told(&ran));
     }
 }
 
@@ -4343,17 +4262,16 @@ fn step_after_a_stop_waits_until_the_service_has_stopped() {
     let runbook = r#"
         service app < on all_nodes; command "sh control $action" >
         on a < stop app; run "test ! -e late && save x"; start app >"#;
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        host.write("control", control);
-        host.write("up", "");
-        let ran = host.run_whole(runbook, &[]);
-        assert_eq!(host.take("saved").as_deref(), Some("[x]"), "{}", told(&ran));
-    }
+    let host = Host::new("dash");
+    host.write("control", control);
+    host.write("up", "");
+    let ran = host.run_whole(runbook, &[]);
+    assert_eq!(host.take("saved").as_deref(), Some("[x]"), "{}", told(&ran));
 }
 
 #[test]
-fn script_keeps_a_daemon_out_of_later_output() {
-    let host = Host::new("dash", Way::Script);
+fn daemon_stays_out_of_later_output() {
+    let host = Host::new("dash");
     let ran = host.run(
         r#"run "mkfifo go gone && sh -c 'read x <go && echo late && echo >gone' &"
         run "until test -p gone; do :; done"
@@ -4364,127 +4282,90 @@ fn script_keeps_a_daemon_out_of_later_output() {
 }
 
 #[test]
-fn script_refuses_a_nul_that_it_would_lose() {
-    for (way, saved) in [(Way::Run, Some("[a][b]")), (Way::Script, None)] {
-        let host = Host::new("dash", way);
-        host.write("value", "a\0b");
-        for block in [
-            r#"let l = probe "cat value" | split "\0"; run "save $l""#,
-            r#"run "xargs -0 save" input="a\0b""#,
-        ] {
-            let ran = host.run(block);
+fn nul_can_part_the_items_of_output_and_input() {
+    let host = Host::new("dash");
+    host.write("value", "a\0b");
+    for block in [
+        r#"let l = probe "cat value" | split "\0"; run "save $l""#,
+        r#"run "xargs -0 save" input="a\0b""#,
+    ] {
+        let ran = host.run(block);
+        assert_eq!(
+            (ran.status.success(), host.take("saved").as_deref()),
+            (true, Some("[a][b]"))
+        );
+    }
+}
+
+#[test]
+fn nul_is_no_line_end() {
+    let host = Host::new("dash");
+    for (output, saved) in [("a\0b", None), ("a\nb", Some("[a][b]"))] {
+        host.write("value", output);
+        for value in [r#"probe "cat value" | lines"#, r#"(probe "cat value") | lines"#] {
+            let ran = host.run(&format!("let l = {value}; run \"save $l\""));
+            let found = (ran.status.success(), host.take("saved"));
             assert_eq!(
-                (ran.status.success(), host.take("saved").as_deref()),
-                (saved.is_some(), saved)
+                found,
+                (saved.is_some(), saved.map(str::to_owned)),
+                "{}",
+                told(&ran)
             );
         }
     }
 }
 
 #[test]
-fn script_reads_df_with_mawk() {
-    let host = Host::new("dash", Way::Script);
-    host.replace_program("awk", "mawk");
-    let runbook = r#"on a < let n = probe "df -P /" | columns | count; run "save $n" >"#;
-    let ran = host.run_whole(runbook, &[]);
-    assert_eq!(host.take("saved").as_deref(), Some("[1]"), "{}", told(&ran));
-}
-
-#[test]
-fn script_takes_no_nul_for_a_line_end() {
-    for awk in ["gawk", "mawk", "busybox"] {
-        let host = Host::new("dash", Way::Script);
-        host.replace_program("awk", awk);
-        for (output, saved) in [("a\0b", None), ("a\nb", Some("[a][b]"))] {
-            host.write("value", output);
-            for value in [r#"probe "cat value" | lines"#, r#"(probe "cat value") | lines"#] {
-                let ran = host.run(&format!("let l = {value}; run \"save $l\""));
-                let found = (ran.status.success(), host.take("saved"));
-                assert_eq!(
-                    found,
-                    (saved.is_some(), saved.map(str::to_owned)),
-                    "{awk}: {}",
-                    told(&ran)
-                );
-            }
-        }
-    }
-}
-
-#[test]
-fn script_gives_no_other_answer_about_letters_beyond_ascii() {
-    let host = Host::new("dash", Way::Script);
-    // The answers of Python's `re.search`; a script may also refuse those that are marked.
-    for (text, pattern, saved, may_refuse) in [
-        ("müller 7", r"[^\w ]", "[no]", true),
-        ("müller 7", r"^.{9,}$", "[no]", true),
-        ("müller 7", r"\d+ failed", "[no]", false),
-        ("müller 7", r"^\S+\s\d$", "[yes]", false),
-        ("müller 7", r"^m.*l.er", "[yes]", false),
-        ("٣", r"^\d$", "[yes]", true),
-        ("３", r"^\D$", "[no]", true),
+fn pattern_knows_letters_beyond_ascii() {
+    let host = Host::new("dash");
+    // The answers of Python's `re.search`.
+    for (text, pattern, saved) in [
+        ("müller 7", r"[^\w ]", "[no]"),
+        ("müller 7", r"^.{9,}$", "[no]"),
+        ("müller 7", r"\d+ failed", "[no]"),
+        ("müller 7", r"^\S+\s\d$", "[yes]"),
+        ("müller 7", r"^m.*l.er", "[yes]"),
+        ("٣", r"^\d$", "[yes]"),
+        ("３", r"^\D$", "[no]"),
     ] {
         host.write("value", text);
         let ran = host.run(&format!(
             r#"if (probe "cat value") matches /{pattern}/ < run "save yes" > else < run "save no" >"#
         ));
-        match host.take("saved") {
-            Some(found) => assert_eq!(found, saved, "{pattern}"),
-            None => assert!(may_refuse && !ran.status.success(), "{pattern}: {}", told(&ran)),
-        }
-    }
-}
-
-#[test]
-fn measured_pattern_means_the_same_in_a_script() {
-    // The answers of Python's `re.search`; a script may refuse those that are marked.
-    let cases = [
-        (r"n1.*Ready", false, false),
-        (r"n3.+?Ready$", true, false),
-        (r"(?:n1|n9)\sdown\nn\d", true, false),
-        (r"^n[0-9] [^R]\w+\s\S", true, false),
-        (r"[[:digit:]] Ready\.", false, false),
-        (r"\bdown\b", true, true),
-        (r"(?i)ready", true, true),
-        (r"n3[\s\.\-]Ready", true, false),
-        (r"[a-z]{4}\n", true, true),
-    ];
-    for awk in ["gawk", "mawk", "busybox"] {
-        let host = Host::new("dash", Way::Script);
-        host.replace_program("awk", awk);
-        host.write("value", "n1 down\nn3 Ready");
-        for (pattern, holds, may_refuse) in cases {
-            host.write("pattern", pattern);
-            let ran = host.run(
-                r#"let p = probe "cat pattern"; if (probe "cat value") matches "$p" < run "save true" > else < run "save false" >"#,
-            );
-            match host.take("saved") {
-                Some(found) => assert_eq!(found, format!("[{holds}]"), "{awk} {pattern}"),
-                None => assert!(
-                    may_refuse && !ran.status.success(),
-                    "{awk} {pattern}: {}",
-                    told(&ran)
-                ),
-            }
-        }
-    }
-}
-
-#[test]
-fn local_command_of_a_script_sees_the_exported_variables() {
-    for shell in SHELLS {
-        let host = Host::new(shell, Way::Script);
-        host.write(
-            "it.runbook",
-            "param region: string = \"us\"\nlocally < run \"save $region \\$region \\$limit\" >",
-        );
-        let script = host.finish(program(), &["expand", "it.runbook"]).stdout;
-        host.write("it.sh", &String::from_utf8_lossy(&script));
-        let ran = host.finish(Command::new("env"), &["region=e u", "limit=5", "sh", "it.sh"]);
         assert_eq!(
             host.take("saved").as_deref(),
-            Some("[us][e][u][5]"),
-            "{shell}: {}",
+            Some(saved),
+            "{pattern}: {}",
+            told(&ran)
+        );
+    }
+}
+
+#[test]
+fn measured_pattern_means_what_it_means_in_python() {
+    // The answers of Python's `re.search`.
+    let cases = [
+        (r"n1.*Ready", false),
+        (r"n3.+?Ready$", true),
+        (r"(?:n1|n9)\sdown\nn\d", true),
+        (r"^n[0-9] [^R]\w+\s\S", true),
+        (r"[[:digit:]] Ready\.", false),
+        (r"\bdown\b", true),
+        (r"(?i)ready", true),
+        (r"n3[\s\.\-]Ready", true),
+        (r"[a-z]{4}\n", true),
+    ];
+    let host = Host::new("dash");
+    host.write("value", "n1 down\nn3 Ready");
+    for (pattern, holds) in cases {
+        host.write("pattern", pattern);
+        let ran = host.run(
+            r#"let p = probe "cat pattern"; if (probe "cat value") matches "$p" < run "save true" > else < run "save false" >"#,
+        );
+        assert_eq!(
+            host.take("saved"),
+            Some(format!("[{holds}]")),
+            "{pattern}: {}",
             told(&ran)
         );
     }
@@ -4492,7 +4373,7 @@ fn local_command_of_a_script_sees_the_exported_variables() {
 
 #[test]
 fn rounded_quotient_is_reported_where_its_remainder_decides() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (condition, is_reported) in [
         ("$lag / 1GB more than 1", true),
         ("$lag / 1GB at most 1", true),
@@ -4509,7 +4390,7 @@ fn rounded_quotient_is_reported_where_its_remainder_decides() {
 
 #[test]
 fn rounded_quotient_is_reported_through_each() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let findings = host.findings_of_whole(
         r#"let worst = "9 10" | match "{u: int} {t: int}" | each (u / t) | max; require ($worst less than 0.8)"#,
     );
@@ -4518,7 +4399,7 @@ fn rounded_quotient_is_reported_through_each() {
 
 #[test]
 fn rounded_share_is_reported_where_it_ranks() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (quotient, is_reported) in [("u / t", true), ("u * 100 / t", false), ("u / 1024", false)] {
         for ranking in ["sort by r down | first", "get r | max"] {
             let findings = host.findings_of_whole(&format!(
@@ -4535,7 +4416,7 @@ fn rounded_share_is_reported_where_it_ranks() {
 
 #[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
     assert_eq!(findings("on a < well >"), ["idle_condition"]);
     assert_eq!(findings("let all = on a < well >\nshow $all"), [""; 0]);
@@ -4543,7 +4424,7 @@ fn verb_that_ends_with_an_unused_condition_is_reported() {
 
 #[test]
 fn run_inside_an_expression_passes_no_dry_run_and_no_guard() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write("it.runbook", r#"on a < note (run "save x") >"#);
     let ran = host.finish(program(), &["run", "it.runbook", "--dry-run"]);
     assert_eq!(
@@ -4564,7 +4445,7 @@ fn run_inside_an_expression_passes_no_dry_run_and_no_guard() {
 
 #[test]
 fn each_host_gets_its_own_local_probe() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let runbook = "on web in parallel < let id = locally < probe \"cat /proc/sys/kernel/random/uuid\" >; run \"save $id\" >";
     assert!(host.run_whole(runbook, &[]).status.success());
     let saved = host.take("saved").expect("each host saves");
@@ -6103,7 +5984,7 @@ b\" >o" >"#,
 
 #[test]
 fn check_warns_of_the_misleading_spelling_alone() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let inside =
         |text: &str| format!("on a <\nlet v = probe \"id\"\nlet t = $v | columns\nshow $t\n{text}\n>");
     let pairs = PAIRS.iter().map(|&(wrong, right)| (inside(wrong), inside(right)));
@@ -6119,7 +6000,7 @@ fn check_warns_of_the_misleading_spelling_alone() {
 
 #[test]
 fn saved_output_of_an_unchecked_pipe_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (command, code, warns) in [
         ("fine", 0, false),
         ("fine | cat", 0, true),
@@ -6133,38 +6014,8 @@ fn saved_output_of_an_unchecked_pipe_draws_a_warning() {
 }
 
 #[test]
-fn script_warns_of_a_command_that_it_cannot_check() {
-    let host = Host::new("dash", Way::Script);
-    let inside = r#"param c: command = "true"; on a < run "$c x" >"#;
-    for (runbook, given, warns) in [
-        (inside, &[][..], false),
-        (inside, &["c=fine"], true),
-        (
-            r#"param c: command = "true"; on a < run "$c" >"#,
-            &["c=fine"],
-            false,
-        ),
-        (
-            r#"param c: command = "cd . && fine"; on a < run "$c x" >"#,
-            &[],
-            false,
-        ),
-        (inside, &["c=cd . && fine"], true),
-        (
-            r#"fact c: command < probe "echo fine" >; on a < let own = c; run $own >"#,
-            &[],
-            true,
-        ),
-    ] {
-        let ran = host.run_whole(runbook, given);
-        let found = (ran.status.code(), !ran.stderr.is_empty());
-        assert_eq!(found, (Some(0), warns), "{runbook}: {}", told(&ran));
-    }
-}
-
-#[test]
 fn program_for_a_shell_is_judged_wherever_it_is_written() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let ways = [
         "on a < let v = probe \"id\"; show $v; run SHELL input=TEXT >",
         "on a < let v = probe \"id\"; show $v; run SHELL input=(TEXT) >",
@@ -6199,7 +6050,7 @@ fn program_for_a_shell_is_judged_wherever_it_is_written() {
 
 #[test]
 fn value_in_a_script_that_another_step_runs_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let writers = [
         (r#"run "echo touch $v >FILE""#, true),
         (r#"run "printf 'touch %s\\n' $v | sudo tee FILE""#, true),
@@ -6233,26 +6084,23 @@ fn value_in_a_script_that_another_step_runs_draws_a_warning() {
 
 #[test]
 fn default_of_a_verb_sees_the_constant_of_its_own_module() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        let verb = r#"verb mark(given: string = $port) < run "save $given" >"#;
-        host.write("one.runbook", &format!("module one\nlet port = \"own\"\n{verb}"));
-        host.write("two.runbook", "module two\nlet port = \"other\"");
-        let ran = host.run_whole("use one\nuse two\non a < mark >", &[]);
-        assert_eq!(host.take("saved").as_deref(), Some("[own]"), "{}", told(&ran));
-    }
+    let host = Host::new("dash");
+    let verb = r#"verb mark(given: string = $port) < run "save $given" >"#;
+    host.write("one.runbook", &format!("module one\nlet port = \"own\"\n{verb}"));
+    host.write("two.runbook", "module two\nlet port = \"other\"");
+    let ran = host.run_whole("use one\nuse two\non a < mark >", &[]);
+    assert_eq!(host.take("saved").as_deref(), Some("[own]"), "{}", told(&ran));
 }
 
 #[test]
 fn script_without_an_interpreter_line_draws_a_warning() {
-    let host = Host::new("dash", Way::Script);
+    let host = Host::new("dash");
     for (first_line, warns) in [("#!/bin/sh", false), ("# none", true)] {
         host.write("job", &format!("{first_line}\nsave x\n"));
         fs::set_permissions(host.file("job"), fs::Permissions::from_mode(0o755)).expect("it is ours");
         for command in ["./job", "cd . && ./job a >log", "set -e; ./job | cat; ./job"] {
             let ran = host.run_whole(&format!("on a < run \"{command}\" >"), &[]);
-            let has_warning = told(&ran)
-                .lines()
-                .any(|it| it.trim().starts_with("quorate-warning:"));
+            let has_warning = told(&ran).contains("warning");
             let found = (ran.status.code(), has_warning, host.take("saved").is_some());
             assert_eq!(found, (Some(0), warns, true), "{command}: {}", told(&ran));
         }
@@ -6261,7 +6109,7 @@ fn script_without_an_interpreter_line_draws_a_warning() {
 
 #[test]
 fn plain_value_in_a_program_for_a_shell_is_judged_by_its_place() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let ways = [
         r#"run "sh -s" input=TEXT"#,
         r#"let s = TEXT; run "bash" input=$s"#,
@@ -6299,7 +6147,7 @@ fn plain_value_in_a_program_for_a_shell_is_judged_by_its_place() {
 
 #[test]
 fn value_keeps_its_warning_on_every_way_to_its_place() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let ways = [
         "on a + b < BEFORE; let v = VALUE; STEP >",
         "on a + b < BEFORE; let u = VALUE; let v = \"$u\"; STEP >",
@@ -6365,7 +6213,7 @@ fn value_keeps_its_warning_on_every_way_to_its_place() {
 
 #[test]
 fn given_value_gets_the_warning_of_its_place() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (step, wrong, right) in [
         (
             r#"require (not ("x" matches $v))"#,
@@ -6389,7 +6237,7 @@ fn given_value_gets_the_warning_of_its_place() {
 
 #[test]
 fn command_of_several_parts_is_no_argument_in_silence() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (place, is_shown) in [
         ("docker exec app $c", false),
         ("./own $c", false),
@@ -6410,7 +6258,7 @@ fn command_of_several_parts_is_no_argument_in_silence() {
 
 #[test]
 fn passed_command_makes_no_change_in_a_dry_run() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for question in [
         r#"run "true" preview="$c""#,
         r#"run "true" preview=$c"#,
@@ -6500,7 +6348,7 @@ fn job_and_option_test_behave_as_in_bash() {
 
 #[test]
 fn node_variable_of_the_shell_is_not_shown_as_the_host() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write(
         "it.runbook",
         "on c < run 'for node in x; do save $node || exit; done' >",

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 use crate::support::program;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -12,12 +12,6 @@ enum Outcome {
     Stops,
 }
 use Outcome::{Quiet, Stops, Warns};
-
-fn hosts() -> [Host; 3] {
-    let hosts = [Way::Run, Way::Script, Way::Script].map(|way| Host::new("dash", way));
-    hosts[2].replace_program("awk", "busybox");
-    hosts
-}
 
 fn outcome(host: &Host, value: &str, block: &str) -> Outcome {
     outcome_with(host, value, "", block)
@@ -37,29 +31,23 @@ fn outcome_with(host: &Host, value: &str, head: &str, block: &str) -> Outcome {
 
 #[test]
 fn unknown_program_gets_the_words_of_bash_or_the_run_says_so() {
-    for host in hosts() {
-        for code in [
-            "save $v",
-            "save -x $v end",
-            "nice save $v",
-            "if true; then save $v; fi",
-        ] {
-            for value in ["a", "a-1.2", "", " a", "a\t", "1 2", "a\nb", " 9\n10"] {
-                host.finish(
-                    Command::new("bash"),
-                    &["-c", &format!("v=$1; {code} && save"), "bash", value],
-                );
-                let in_bash = host.take("saved");
-                let found = outcome(&host, value, &format!("run \"{code} && save\""));
-                // `save` prints the same for no argument and an empty one.
-                let is_same = host.take("saved") == in_bash && !value.is_empty();
-                assert_eq!(
-                    found,
-                    if is_same { Quiet } else { Warns },
-                    "{:?} {code} {value:?}",
-                    host.way
-                );
-            }
+    let host = Host::new("dash");
+    for code in [
+        "save $v",
+        "save -x $v end",
+        "nice save $v",
+        "if true; then save $v; fi",
+    ] {
+        for value in ["a", "a-1.2", "", " a", "a\t", "1 2", "a\nb", " 9\n10"] {
+            host.finish(
+                Command::new("bash"),
+                &["-c", &format!("v=$1; {code} && save"), "bash", value],
+            );
+            let in_bash = host.take("saved");
+            let found = outcome(&host, value, &format!("run \"{code} && save\""));
+            // `save` prints the same for no argument and an empty one.
+            let is_same = host.take("saved") == in_bash && !value.is_empty();
+            assert_eq!(found, if is_same { Quiet } else { Warns }, "{code} {value:?}");
         }
     }
 }
@@ -243,12 +231,11 @@ const BLOCKS: &[(&str, &str, &str, Outcome)] = &[
 #[test]
 fn odd_value_stops_or_warns_and_its_neighbour_passes() {
     let mut wrong = Vec::new();
-    for host in hosts() {
-        for (block, usual, odd, expected) in BLOCKS {
-            let found = [usual, odd].map(|it| outcome(&host, it, block));
-            if found != [Quiet, *expected] {
-                wrong.push(format!("{:?} {block}: {found:?}", host.way));
-            }
+    let host = Host::new("dash");
+    for (block, usual, odd, expected) in BLOCKS {
+        let found = [usual, odd].map(|it| outcome(&host, it, block));
+        if found != [Quiet, *expected] {
+            wrong.push(format!("{block}: {found:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -256,66 +243,63 @@ fn odd_value_stops_or_warns_and_its_neighbour_passes() {
 
 #[test]
 fn loop_of_the_shell_keeps_the_item_that_it_spares() {
-    for host in &hosts()[..2] {
-        for (removal, end) in [
-            (r"rm \$f", ""),
-            (r"mv \$f gone", ""),
-            (r"find \$f -delete", ""),
-            (r"echo \$f", " | xargs rm"),
-        ] {
-            for value in ["k2", "", " k2", "k1\nk2"] {
-                ["k1", "k2"].iter().for_each(|it| host.write(it, ""));
-                let block = format!(
-                    r#"run "set -eo pipefail; for f in k?; do if [ \$f != $v ]; then {removal}; fi; done{end}""#
-                );
-                assert_eq!(
-                    outcome(host, value, &block),
-                    if value == "k2" { Quiet } else { Stops },
-                    "{block}"
-                );
-                assert!(host.file("k2").exists(), "{block} {value:?}");
-            }
+    let host = Host::new("dash");
+    for (removal, end) in [
+        (r"rm \$f", ""),
+        (r"mv \$f gone", ""),
+        (r"find \$f -delete", ""),
+        (r"echo \$f", " | xargs rm"),
+    ] {
+        for value in ["k2", "", " k2", "k1\nk2"] {
+            ["k1", "k2"].iter().for_each(|it| host.write(it, ""));
+            let block = format!(
+                r#"run "set -eo pipefail; for f in k?; do if [ \$f != $v ]; then {removal}; fi; done{end}""#
+            );
+            assert_eq!(
+                outcome(&host, value, &block),
+                if value == "k2" { Quiet } else { Stops },
+                "{block}"
+            );
+            assert!(host.file("k2").exists(), "{block} {value:?}");
         }
     }
 }
 
 #[test]
 fn measured_order_is_kept_or_reported() {
-    for host in hosts() {
-        for (value, warns) in [("a\nb", false), ("b\na", true)] {
-            host.write("value", value);
-            let ran = host.run_whole(
-                "let l = locally < probe \"cat value\" | lines >\non $l serially < note \"$node\" >",
-                &[],
-            );
-            assert!(ran.status.success(), "{}", told(&ran));
-            assert_eq!(told(&ran).contains(" warning:"), warns, "{}", told(&ran));
-        }
+    let host = Host::new("dash");
+    for (value, warns) in [("a\nb", false), ("b\na", true)] {
+        host.write("value", value);
+        let ran = host.run_whole(
+            "let l = locally < probe \"cat value\" | lines >\non $l serially < note \"$node\" >",
+            &[],
+        );
+        assert!(ran.status.success(), "{}", told(&ran));
+        assert_eq!(told(&ran).contains(" warning:"), warns, "{}", told(&ran));
     }
 }
 
 #[test]
 fn error_behind_a_no_is_shown() {
-    for host in hosts() {
-        for block in [
-            r#"require (not (succeeds "ASK"))"#,
-            r#"run "ASK || save 1""#,
-            r#"run "if ASK; then save 1; fi""#,
-            r#"require ((probe "ASK && echo busy || echo idle") is "idle")"#,
-        ] {
-            let ran = host.run(&block.replace("ASK", "expr 70000 + 1 >&2 && false"));
-            assert!(
-                ran.status.success() && told(&ran).contains("70001"),
-                "{}",
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for block in [
+        r#"require (not (succeeds "ASK"))"#,
+        r#"run "ASK || save 1""#,
+        r#"run "if ASK; then save 1; fi""#,
+        r#"require ((probe "ASK && echo busy || echo idle") is "idle")"#,
+    ] {
+        let ran = host.run(&block.replace("ASK", "expr 70000 + 1 >&2 && false"));
+        assert!(
+            ran.status.success() && told(&ran).contains("70001"),
+            "{}",
+            told(&ran)
+        );
     }
 }
 
 #[test]
 fn check_warns_of_a_script_that_differs_as_input() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for shell in ["sh", "bash", "bash -s"] {
         for script in [
             "#!/bin/bash\nsave 1\n",
@@ -336,32 +320,31 @@ fn check_warns_of_a_script_that_differs_as_input() {
 
 #[test]
 fn command_that_expects_an_odd_value_passes_in_silence() {
-    for host in &hosts()[..2] {
-        for (value, block) in [
-            ("active\nfailed", r#"run "[ $v = active ] || save 1""#),
-            ("4G", r#"run "case $v in *G) save 1 ;; *) [ $v -gt 5 ] ;; esac""#),
-            (
-                "a\nb",
-                r#"run "set -e; for f in value; do [ \"\$(cat \$f || true)\" = $v ] || rm \$f; done""#,
-            ),
-            (
-                "22.04.3",
-                r#"for r in ($v | match "{a: int}.{b: int}.{c: int}") < note "is ${r.a}." >"#,
-            ),
-            (
-                "web2\nweb10",
-                r#"require (($v | lines | sort) is ($v | lines | sort))"#,
-            ),
-            ("can't", r#"run "cat" input="Today's error: $v\n""#),
-        ] {
-            assert_eq!(outcome(host, value, block), Quiet, "{:?} {block}", host.way);
-        }
+    let host = Host::new("dash");
+    for (value, block) in [
+        ("active\nfailed", r#"run "[ $v = active ] || save 1""#),
+        ("4G", r#"run "case $v in *G) save 1 ;; *) [ $v -gt 5 ] ;; esac""#),
+        (
+            "a\nb",
+            r#"run "set -e; for f in value; do [ \"\$(cat \$f || true)\" = $v ] || rm \$f; done""#,
+        ),
+        (
+            "22.04.3",
+            r#"for r in ($v | match "{a: int}.{b: int}.{c: int}") < note "is ${r.a}." >"#,
+        ),
+        (
+            "web2\nweb10",
+            r#"require (($v | lines | sort) is ($v | lines | sort))"#,
+        ),
+        ("can't", r#"run "cat" input="Today's error: $v\n""#),
+    ] {
+        assert_eq!(outcome(&host, value, block), Quiet, "{block}");
     }
 }
 
 #[test]
 fn trace_of_a_successful_step_is_not_shown() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     host.write("settings", "TOKEN=hunter2x\n");
     let ran = host.run("run 'set -ex; . ./settings; fails || save $TOKEN'");
     assert!(
@@ -373,30 +356,24 @@ fn trace_of_a_successful_step_is_not_shown() {
 
 #[test]
 fn value_that_would_break_its_line_is_reported() {
-    for host in &hosts()[..2] {
-        for block in [
-            r#"run "echo listen $v:80 >out""#,
-            r#"run "echo listen $v:80 | tee out""#,
-            r#"run "tee out" input="listen $v:80\n""#,
-        ] {
-            for value in ["a", "a\n", "1 2", "~/a", "", "a ", "a\n\n", "a\r\n", "a\nb"] {
-                let found = outcome(host, value, block);
-                let line = host.take("out").unwrap_or_default();
-                let is_broken = line.lines().count() > 1 || line.contains(" :") || line.contains('\r');
-                assert_eq!(
-                    found,
-                    if is_broken { Warns } else { Quiet },
-                    "{:?} {block} {value:?}",
-                    host.way
-                );
-            }
+    let host = Host::new("dash");
+    for block in [
+        r#"run "echo listen $v:80 >out""#,
+        r#"run "echo listen $v:80 | tee out""#,
+        r#"run "tee out" input="listen $v:80\n""#,
+    ] {
+        for value in ["a", "a\n", "1 2", "~/a", "", "a ", "a\n\n", "a\r\n", "a\nb"] {
+            let found = outcome(&host, value, block);
+            let line = host.take("out").unwrap_or_default();
+            let is_broken = line.lines().count() > 1 || line.contains(" :") || line.contains('\r');
+            assert_eq!(found, if is_broken { Warns } else { Quiet }, "{block} {value:?}");
         }
     }
 }
 
 #[test]
 fn prompt_warns_of_a_pipe_that_chooses_a_branch() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (code, warns) in [
         ("du missing | cut -f1 || echo none", true),
         ("ls | grep -c bin; id", false),
@@ -410,46 +387,44 @@ fn prompt_warns_of_a_pipe_that_chooses_a_branch() {
 
 #[test]
 fn secret_that_would_break_its_line_is_reported_and_not_shown() {
-    for host in hosts() {
-        for (input, breaking) in [
-            (r#"p=\"$p\"\n"#, "tiger\"lily"),
-            (r"p='$p'\n", "tiger'"),
-            (r"p: |\n  $p\n", "tiger\nlily"),
-        ] {
-            for secret in [breaking, "tiger$lily"] {
-                host.write("secret", secret);
-                let ran = host.run_with(
-                    "param p: secret",
-                    &format!("run \"cat >saved\" input=\"{input}\""),
-                    &["p=@secret"],
-                );
-                let told = told(&ran);
-                assert!(ran.status.success() && !told.contains("tiger"), "{told}");
-                assert_eq!(
-                    told.contains("note: warning:"),
-                    secret == breaking,
-                    "{input}: {told}"
-                );
-            }
+    let host = Host::new("dash");
+    for (input, breaking) in [
+        (r#"p=\"$p\"\n"#, "tiger\"lily"),
+        (r"p='$p'\n", "tiger'"),
+        (r"p: |\n  $p\n", "tiger\nlily"),
+    ] {
+        for secret in [breaking, "tiger$lily"] {
+            host.write("secret", secret);
+            let ran = host.run_with(
+                "param p: secret",
+                &format!("run \"cat >saved\" input=\"{input}\""),
+                &["p=@secret"],
+            );
+            let told = told(&ran);
+            assert!(ran.status.success() && !told.contains("tiger"), "{told}");
+            assert_eq!(
+                told.contains("note: warning:"),
+                secret == breaking,
+                "{input}: {told}"
+            );
         }
     }
 }
 
 #[test]
 fn harmless_complaint_of_one_host_hides_no_other() {
-    for host in hosts() {
-        for (node, text) in [("a", "deprecated"), ("b", "corrupt"), ("c", "deprecated")] {
-            host.write(node, text);
-        }
-        for step in ["run CODE", "require ((probe CODE) is \"word\")"] {
-            let step = step.replace("CODE", "\"cat $node >&2 && false || fine\"");
-            let ran = host.run_whole(&format!("on web serially < {step} >"), &[]);
-            assert!(
-                ran.status.success() && told(&ran).contains("corrupt"),
-                "{}",
-                told(&ran)
-            );
-        }
+    let host = Host::new("dash");
+    for (node, text) in [("a", "deprecated"), ("b", "corrupt"), ("c", "deprecated")] {
+        host.write(node, text);
+    }
+    for step in ["run CODE", "require ((probe CODE) is \"word\")"] {
+        let step = step.replace("CODE", "\"cat $node >&2 && false || fine\"");
+        let ran = host.run_whole(&format!("on web serially < {step} >"), &[]);
+        assert!(
+            ran.status.success() && told(&ran).contains("corrupt"),
+            "{}",
+            told(&ran)
+        );
     }
 }
 
@@ -490,16 +465,15 @@ fn text_gets_the_rules_of_its_destination_on_every_route() {
     }
     cases.push((("verb put(t: string) < USE >", "put $j.a"), texts[0], uses[1]));
     let mut wrong = Vec::new();
-    for host in &hosts()[..2] {
-        for ((head, block), (text, usual, odd, expected), step) in &cases {
-            let [head, block] =
-                [head, block].map(|it| it.replace("USE", step).replace("TEXT", &format!("\"{text}\"")));
-            let block = format!("let j = $v | json\n{block}");
-            let found =
-                [usual, odd].map(|it| outcome_with(host, &format!(r#"{{"a":{it},"b":1}}"#), &head, &block));
-            if found != [Quiet, *expected] {
-                wrong.push(format!("{:?} {head} {block:?} {odd}: {found:?}", host.way));
-            }
+    let host = Host::new("dash");
+    for ((head, block), (text, usual, odd, expected), step) in &cases {
+        let [head, block] =
+            [head, block].map(|it| it.replace("USE", step).replace("TEXT", &format!("\"{text}\"")));
+        let block = format!("let j = $v | json\n{block}");
+        let found =
+            [usual, odd].map(|it| outcome_with(&host, &format!(r#"{{"a":{it},"b":1}}"#), &head, &block));
+        if found != [Quiet, *expected] {
+            wrong.push(format!("{head} {block:?} {odd}: {found:?}"));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -507,7 +481,7 @@ fn text_gets_the_rules_of_its_destination_on_every_route() {
 
 #[test]
 fn check_warns_of_an_inner_item_that_hides_the_outer() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (test, is_reported) in [
         ("it is $it", true),
         ("$it is \"${it}.bak\"", true),
@@ -527,7 +501,7 @@ fn check_warns_of_an_inner_item_that_hides_the_outer() {
 
 #[test]
 fn check_tells_a_slip_from_its_neighbour() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (slip, meant) in [
         (
             r#"run "set +e\nr() { save \$?; }\nfails | sort\nr""#,
@@ -563,7 +537,7 @@ fn check_tells_a_slip_from_its_neighbour() {
 
 #[test]
 fn check_warns_of_exactly_the_searches_that_find_their_own_shell() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     let inventory = host.take("cluster.toml").expect("the host has one");
     host.write(
         "cluster.toml",
@@ -596,34 +570,33 @@ fn check_warns_of_exactly_the_searches_that_find_their_own_shell() {
 
 #[test]
 fn port_is_no_piece_of_its_address() {
-    for host in [Way::Run, Way::Script].map(|way| Host::new("dash", way)) {
-        for address in [
-            "[2001:db8::5]",
-            "[::1]",
-            "[fe80::1%eth0]",
-            "2001:5:a::5",
-            "2001:5:a:1:2:3:4:5",
-            "10.0.0.5",
-        ] {
-            for field in ["{h}", "{h: string}"] {
-                let ran = host.run(&format!(
-                    "let r = probe \"echo 'at {address}:6379'\" | match \"at {field}:{{p: int}}\" | only\nrun \"save ${{r.p}}\""
-                ));
-                let is_clear = field == "{h}" || !address.contains(':');
-                assert_eq!(
-                    host.take("saved").as_deref(),
-                    is_clear.then_some("[6379]"),
-                    "{address} {field}: {}",
-                    told(&ran)
-                );
-            }
+    let host = Host::new("dash");
+    for address in [
+        "[2001:db8::5]",
+        "[::1]",
+        "[fe80::1%eth0]",
+        "2001:5:a::5",
+        "2001:5:a:1:2:3:4:5",
+        "10.0.0.5",
+    ] {
+        for field in ["{h}", "{h: string}"] {
+            let ran = host.run(&format!(
+                "let r = probe \"echo 'at {address}:6379'\" | match \"at {field}:{{p: int}}\" | only\nrun \"save ${{r.p}}\""
+            ));
+            let is_clear = field == "{h}" || !address.contains(':');
+            assert_eq!(
+                host.take("saved").as_deref(),
+                is_clear.then_some("[6379]"),
+                "{address} {field}: {}",
+                told(&ran)
+            );
         }
     }
 }
 
 #[test]
 fn only_the_misleading_twin_draws_a_warning() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (runbook, misleading, fine) in [
         (
             "locally < run \"#!%\\ntrue\" >",
@@ -799,7 +772,7 @@ fn only_the_misleading_twin_draws_a_warning() {
 
 #[test]
 fn only_the_misleading_twin_draws_a_note() {
-    let host = Host::new("dash", Way::Run);
+    let host = Host::new("dash");
     for (block, misleading, fine) in [
         (
             r#"let v = probe "echo 'a%b'"; run "echo $v | cut -d' ' -f2""#,
@@ -857,77 +830,68 @@ fn only_the_misleading_twin_draws_a_note() {
 
 #[test]
 fn value_that_its_own_search_finds_draws_a_warning() {
-    for host in hosts() {
-        // No other test's command line has this name.
-        let name = format!("zq{}", std::process::id());
-        for pattern in ["[x]NAME", "[x]NAME.*pgrep", "[n]othing-else|[x]NAME", "[x]NAMEs?"] {
-            let pattern = pattern.replace("NAME", &name);
-            for value in [format!("/srv/x{name}/log"), format!("/srv/{name}")] {
-                let block = format!(r#"run "fine $v && pgrep -f '{pattern}' >found || true""#);
-                let warns = outcome(&host, &value, &block) == Warns;
-                assert_eq!(
-                    warns,
-                    host.take("found") != Some(String::new()),
-                    "{pattern} {value}"
-                );
-            }
+    let host = Host::new("dash");
+    // No other test's command line has this name.
+    let name = format!("zq{}", std::process::id());
+    for pattern in ["[x]NAME", "[x]NAME.*pgrep", "[n]othing-else|[x]NAME", "[x]NAMEs?"] {
+        let pattern = pattern.replace("NAME", &name);
+        for value in [format!("/srv/x{name}/log"), format!("/srv/{name}")] {
+            let block = format!(r#"run "fine $v && pgrep -f '{pattern}' >found || true""#);
+            let warns = outcome(&host, &value, &block) == Warns;
+            assert_eq!(
+                warns,
+                host.take("found") != Some(String::new()),
+                "{pattern} {value}"
+            );
         }
     }
 }
 
 #[test]
-fn script_warns_of_a_written_value_as_a_run_does() {
+fn written_value_draws_the_warning_of_a_measured_one() {
     let head = r#"verb put(n: string) < run "cat >out" input="{\"k\": \"$n\"}" >"#;
-    for host in hosts() {
-        for (block, expected) in [
-            (r#"put 'a"b'"#, Warns),
-            ("put ab", Quiet),
-            ("for name in ([V10 V2] | sort) < put $name >", Warns),
-        ] {
-            let block = format!("put $v; {block}");
-            assert_eq!(
-                outcome_with(&host, "x", head, &block),
-                expected,
-                "{:?}: {block}",
-                host.way
-            );
-        }
+    let host = Host::new("dash");
+    for (block, expected) in [
+        (r#"put 'a"b'"#, Warns),
+        ("put ab", Quiet),
+        ("for name in ([V10 V2] | sort) < put $name >", Warns),
+    ] {
+        let block = format!("put $v; {block}");
+        assert_eq!(outcome_with(&host, "x", head, &block), expected, "{block}");
     }
 }
 
 #[test]
 fn pipe_after_a_sourced_file_works_as_in_bash_or_warns() {
-    for host in hosts() {
-        for (library, rest) in [
-            ("A=1", "seq 2 | sort >out"),
-            ("A=1", "f() { seq 2 | sort >out; } && f"),
-            ("exec 7>out; log() { echo a >&7; echo a; }", "log | sort"),
-            ("exec 8>out; log() { echo a >&8; echo a; }", "log | sort"),
-            ("exec 9>out; log() { echo a >&9; echo a; }", "log | sort"),
-            (
-                "shopt -s lastpipe; put() { echo $REPLY >out; }",
-                "seq 1 | read && put",
-            ),
-            (
-                "put() { echo ${PIPESTATUS[*]} >out; }",
-                "seq 1 | sort | sort && put",
-            ),
-            (
-                "put() { seq 1 | cat; echo ${PIPESTATUS[*]} >out; }",
-                "seq 1 | sort && put",
-            ),
-        ] {
-            host.write("lib.sh", library);
-            let code = format!(". ./lib.sh && {rest}");
-            host.finish(Command::new("bash"), &["-c", &code]);
-            let expected = host.take("out");
-            let ran = host.run(&format!("run \"{code}\""));
-            assert_eq!(
-                !told(&ran).contains("warning"),
-                host.take("out") == expected,
-                "{:?}: {library}",
-                host.way
-            );
-        }
+    let host = Host::new("dash");
+    for (library, rest) in [
+        ("A=1", "seq 2 | sort >out"),
+        ("A=1", "f() { seq 2 | sort >out; } && f"),
+        ("exec 7>out; log() { echo a >&7; echo a; }", "log | sort"),
+        ("exec 8>out; log() { echo a >&8; echo a; }", "log | sort"),
+        ("exec 9>out; log() { echo a >&9; echo a; }", "log | sort"),
+        (
+            "shopt -s lastpipe; put() { echo $REPLY >out; }",
+            "seq 1 | read && put",
+        ),
+        (
+            "put() { echo ${PIPESTATUS[*]} >out; }",
+            "seq 1 | sort | sort && put",
+        ),
+        (
+            "put() { seq 1 | cat; echo ${PIPESTATUS[*]} >out; }",
+            "seq 1 | sort && put",
+        ),
+    ] {
+        host.write("lib.sh", library);
+        let code = format!(". ./lib.sh && {rest}");
+        host.finish(Command::new("bash"), &["-c", &code]);
+        let expected = host.take("out");
+        let ran = host.run(&format!("run \"{code}\""));
+        assert_eq!(
+            !told(&ran).contains("warning"),
+            host.take("out") == expected,
+            "{library}"
+        );
     }
 }

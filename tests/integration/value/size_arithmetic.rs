@@ -1,11 +1,10 @@
 //! Sizes with decimals against whole numbers of hundredths.
 
-use crate::local_host::{Host, Way, told};
+use crate::local_host::{Host, told};
 
 #[test]
 fn fractions_of_a_byte_add_up() {
-    let hosts = [Way::Run, Way::Script, Way::Script].map(|way| Host::new("dash", way));
-    hosts[2].replace_program("awk", "busybox");
+    let host = Host::new("dash");
     let mut random = fastrand::Rng::with_seed(7);
     for (unit, power) in [("KB", 10), ("GB", 30), ("TB", 40)] {
         let (mut rows, mut expected) = (String::new(), String::new());
@@ -35,15 +34,13 @@ fn fractions_of_a_byte_add_up() {
               run "save $counts $times $aligned"
             >"#
         );
-        for host in &hosts {
-            host.write("rows", &rows);
-            let ran = host.run_with("fact kept(size: size): size < $size >", &block, &[]);
-            assert_eq!(
-                host.take("saved").as_ref(),
-                Some(&expected),
-                "{rows}{}",
-                told(&ran)
-            );
-        }
+        host.write("rows", &rows);
+        let ran = host.run_with("fact kept(size: size): size < $size >", &block, &[]);
+        assert_eq!(
+            host.take("saved").as_ref(),
+            Some(&expected),
+            "{rows}{}",
+            told(&ran)
+        );
     }
 }

@@ -1,7 +1,6 @@
-//! Values arrive as they were written, and gates judge them alike, in a run and in an expanded script.
+//! Values arrive as they were written, and gates judge them so.
 
 use std::fs;
-use std::process::Command;
 
 use crate::support::{Finish, program};
 
@@ -10,7 +9,7 @@ const TOML: (&str, &str) = (
     "name = \"NAME\"\n[nodes.a]\nconnection = \"local\"\n",
 );
 
-/// The lines that a runbook appends to `OUT`. A run and its script must agree on them.
+/// The lines that a runbook appends to `OUT`.
 fn received(runbook: &str, (name, inventory): (&str, &str), settings: &[String]) -> Vec<String> {
     let folder = tempfile::tempdir().expect("a folder can be made");
     let path = |name: &str| folder.path().join(name);
@@ -23,27 +22,16 @@ fn received(runbook: &str, (name, inventory): (&str, &str), settings: &[String])
         .expect("it has a name")
         .to_string_lossy();
     fs::write(path(name), inventory.replace("NAME", &format!("spellings{own}"))).expect("it can be written");
-    let quorate = |verb: &str| {
-        let mut command = program();
-        command
-            .current_dir(folder.path())
-            .env("XDG_STATE_HOME", path("state"));
-        command.args([verb, "test.runbook", "-i", name]);
-        command.args(settings.iter().flat_map(|it| ["--set", it]));
-        command
-    };
-    let lines_of = |command: &mut Command| {
-        fs::write(path("out"), "").expect("it can be written");
-        let output = command.finish();
-        assert!(output.status.success(), "{command:?}: {output:?}");
-        let text = fs::read_to_string(path("out")).expect("it can be read");
-        Vec::from_iter(text.lines().map(str::to_owned))
-    };
-    let in_run = lines_of(&mut quorate("run"));
-    fs::write(path("script.sh"), quorate("expand").finish().stdout).expect("it can be written");
-    let in_script = lines_of(Command::new("sh").arg("script.sh").current_dir(folder.path()));
-    assert_eq!(in_run, in_script);
-    in_run
+    fs::write(path("out"), "").expect("it can be written");
+    let output = program()
+        .current_dir(folder.path())
+        .env("XDG_STATE_HOME", path("state"))
+        .args(["run", "test.runbook", "-i", name])
+        .args(settings.iter().flat_map(|it| ["--set", it]))
+        .finish();
+    assert!(output.status.success(), "{output:?}");
+    let text = fs::read_to_string(path("out")).expect("it can be read");
+    Vec::from_iter(text.lines().map(str::to_owned))
 }
 
 #[test]

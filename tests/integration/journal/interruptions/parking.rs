@@ -97,8 +97,7 @@ fn timestamps_start_every_line() {
     );
 }
 
-/// Each case runs as a runbook and as an expanded script: its text, what its offline step does, the exit code, and
-/// whether the service runs afterwards.
+/// Each case has a runbook, what its offline step does, the exit code, and whether the service runs afterwards.
 #[test]
 fn signal_or_expired_within_brings_the_host_back() {
     let apart = r#"on a < stop kv; run "sh ctl offline $node x" >; on b < run "sh ctl online $node y" >; on a < start kv >"#;
@@ -114,22 +113,11 @@ fn signal_or_expired_within_brings_the_host_back() {
         (&limited, "sleep 13".to_owned(), 1, true),
     ];
     std::thread::scope(|scope| {
-        for ((runbook, meanwhile, code, is_back), is_script) in
-            cases.iter().flat_map(|it| [(it, false), (it, true)])
-        {
+        for (runbook, meanwhile, code, is_back) in &cases {
             scope.spawn(move || {
                 let cluster = Cluster::new(runbook);
                 cluster.write("after-offline-a", meanwhile);
-                let ended = match is_script {
-                    false => cluster.run_with_pid(""),
-                    true => {
-                        std::fs::write(cluster.path("a.sh"), cluster.quorate("expand a.runbook").0.stdout)
-                            .expect("it is written");
-                        let mut shell = Command::new("env");
-                        shell.args(["--default-signal", "sh", "-c", "echo $$ >pid; exec sh a.sh"]);
-                        shell.current_dir(cluster.path("")).output().expect("it runs")
-                    }
-                };
+                let ended = cluster.run_with_pid("");
                 let found = (
                     ended.status.code(),
                     !cluster.is_stopped("a"),
@@ -138,7 +126,7 @@ fn signal_or_expired_within_brings_the_host_back() {
                 assert_eq!(
                     found,
                     (Some(*code), *is_back, 1),
-                    "{meanwhile}, script: {is_script}\n{}",
+                    "{meanwhile}\n{}",
                     crate::journal::Told(ended).text()
                 );
             });

@@ -1,27 +1,28 @@
-//! Comparisons, sorting and arithmetic, in the interpreter and in awk, judged by whole numbers.
+//! Comparisons, sorting and arithmetic, judged by whole numbers.
 
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
-use quorate::evaluate::{ExecutionTarget, Frame};
-use quorate::expand::{awk_string, encode_value};
+use quorate::Project;
+use quorate::diagnostic::Problems;
+use quorate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured};
+use quorate::plan::Plan;
+use quorate::syntax::{Statement, parse_script};
 use quorate::value::{Truth, Value};
 
-use super::awk::{Case, check_cases};
-use super::world::{World, encode_result, parse};
-
-/// An operator's keyword, its awk function, and whether it holds for a given ordering.
-type Operator = (&'static str, &'static str, fn(Ordering) -> bool);
+/// An operator's keyword, and whether it holds for a given ordering.
+type Operator = (&'static str, fn(Ordering) -> bool);
 
 const OPERATORS: [Operator; 6] = [
-    ("is", "is", Ordering::is_eq),
-    ("is not", "is_not", Ordering::is_ne),
-    ("at least", "at_least", Ordering::is_ge),
-    ("at most", "at_most", Ordering::is_le),
-    ("more than", "more_than", Ordering::is_gt),
-    ("less than", "less_than", Ordering::is_lt),
+    ("is", Ordering::is_eq),
+    ("is not", Ordering::is_ne),
+    ("at least", Ordering::is_ge),
+    ("at most", Ordering::is_le),
+    ("more than", Ordering::is_gt),
+    ("less than", Ordering::is_lt),
 ];
 
 /// A number with one dot, as it is written and as the judge sees it.
@@ -46,48 +47,49 @@ fn seeded<S: Strategy>(strategy: S, count: usize) -> Vec<S::Value> {
     (0..count).map(draw).collect()
 }
 
-/// Evaluates expressions, and collects the same calls for awk.
-struct Trial {
-    world: World,
-    cases: Vec<Case>,
-}
+/// Evaluates expressions that need no host.
+struct Trial(Plan);
 
 impl Trial {
     fn new() -> Trial {
-        let (world, cases) = (World::new(), Vec::new());
-        Trial { world, cases }
+        let mut project = Project::simulated();
+        project.check_text("values.runbook", "show 1\n");
+        Trial(project.plan(&BTreeMap::new()).expect("it has no parameters"))
     }
 
-    fn evaluate(&self, source: &str) -> Result<Value, quorate::evaluate::Stop> {
+    /// What `source` prints, or `None` if it is unknown or fails.
+    fn answer(&self, source: &str) -> Option<String> {
+        let script = parse_script(&format!("let x = {source}\n"), 0, &mut Problems::default());
+        let Some(Statement::Let { value, .. }) = script.statements.first().map(|it| &it.node) else {
+            panic!("`{source}` is no expression");
+        };
+        let context = Context {
+            program: &self.0.program,
+            inventory: &self.0.inventory,
+            groups: &Groups::default(),
+            masks: &[],
+            measured: &Measured::default(),
+        };
         let frame = Frame::fresh("", ExecutionTarget::Nowhere);
-        self.world
-            .context()
-            .evaluate(&frame, &parse(source).expect(source))
-    }
-
-    fn code(&self, source: &str) -> String {
-        awk_string(&encode_value(&self.evaluate(source).expect(source)))
-    }
-
-    /// What `source` prints, or `None` if it is unknown or fails. awk must make the same of `call`.
-    fn answer(&mut self, source: &str, call: String) -> Option<String> {
-        let found = self.evaluate(source);
-        self.cases.push(Case::new(call, encode_result(found.clone())));
-        match found.ok()? {
+        match context.evaluate(&frame, value).ok()? {
             Value::Unknown(_) | Value::Truth(Truth::Unknown(_)) => None,
             value => Some(value.to_string()),
         }
     }
 
-    fn infix(&mut self, left: &str, (words, function): (&str, &str), right: &str) -> Option<String> {
-        let call = format!("{function}({}, {})", self.code(left), self.code(right));
-        self.answer(&format!("{left} {words} {right}"), call)
+    fn infix(&self, left: &str, operator: &str, right: &str) -> Option<String> {
+        // An operand that fails would pass for an ambiguous comparison.
+        assert!(
+            self.answer(left).and(self.answer(right)).is_some(),
+            "{left}, {right}"
+        );
+        self.answer(&format!("{left} {operator} {right}"))
     }
 
-    fn filter(&mut self, input: &str, filter: &str) -> Option<String> {
-        let call = format!("filter_{filter}({})", self.code(input));
+    fn filter(&self, input: &str, filter: &str) -> Option<String> {
+        assert!(self.answer(input).is_some(), "{input}");
         let keys = if filter == "sort" { " by it" } else { "" };
-        self.answer(&format!("{input} | {filter}{keys}"), call)
+        self.answer(&format!("{input} | {filter}{keys}"))
     }
 }
 
@@ -97,9 +99,9 @@ fn yes_or_no(holds: bool) -> String {
 
 #[test]
 fn comparisons_are_right_or_ambiguous() {
-    let mut trial = Trial::new();
+    let trial = Trial::new();
     for (one, two, at) in seeded((number(), number(), 0..OPERATORS.len()), 150) {
-        let (words, function, holds) = OPERATORS[at];
+        let (words, holds) = OPERATORS[at];
         let as_fractions = holds(one.thousandths.cmp(&two.thousandths));
         let as_versions = holds(one.version.cmp(&two.version));
         let agreed = (as_fractions == as_versions).then_some(as_fractions);
@@ -119,16 +121,15 @@ fn comparisons_are_right_or_ambiguous() {
                 Some(holds(one.thousandths.cmp(&(i128::from(whole) * 1000)))),
             ),
         ] {
-            let found = trial.infix(&left, (words, function), &right);
+            let found = trial.infix(&left, words, &right);
             assert_eq!(found, wanted.map(yes_or_no), "{left} {words} {right}");
         }
     }
-    check_cases(trial.cases);
 }
 
 #[test]
 fn sorting_is_right_or_ambiguous() {
-    let mut trial = Trial::new();
+    let trial = Trial::new();
     for numbers in seeded(prop::collection::vec(number(), 2..5), 100) {
         let join = |numbers: &[Number], unit: &str, between: &str| {
             Vec::from_iter(numbers.iter().map(|it| format!("{}{unit}", it.text))).join(between)
@@ -154,12 +155,11 @@ fn sorting_is_right_or_ambiguous() {
             assert_eq!(trial.filter(input, filter), wanted, "{input} | {filter}");
         }
     }
-    check_cases(trial.cases);
 }
 
 #[test]
 fn letters_never_overrule_amounts() {
-    let mut trial = Trial::new();
+    let trial = Trial::new();
     for (input, filter, wanted) in [
         ("[9 3600]", "max", Some("3600")),
         ("[1GB 900MB]", "max", Some("1GB")),
@@ -206,12 +206,11 @@ fn letters_never_overrule_amounts() {
             "{input} | {filter}"
         );
     }
-    check_cases(trial.cases);
 }
 
 #[test]
 fn match_reads_a_number_whole_or_not_at_all() {
-    let mut trial = Trial::new();
+    let trial = Trial::new();
     for (text, template, wanted) in [
         ("lag 1,234", "lag {n: int}", None),
         ("lag 00:45:00", "lag {n: int}", None),
@@ -229,11 +228,8 @@ fn match_reads_a_number_whole_or_not_at_all() {
         ("sum 1.5e+06", "sum {n: number}", Some("1.5e+06")),
     ] {
         let source = format!("'{text}' | match '{template}' | first | get n");
-        let [text, template] = [text, template].map(|it| awk_string(&format!("t{it}")));
-        let call = format!("filter_get(filter_first(filter_match({text}, {template})), \"tn\")");
-        assert_eq!(trial.answer(&source, call).as_deref(), wanted, "{source}");
+        assert_eq!(trial.answer(&source).as_deref(), wanted, "{source}");
     }
-    check_cases(trial.cases);
 }
 
 /// `units` / 10^`scale`, without zeros at its end.
@@ -246,7 +242,7 @@ fn print(units: i128, scale: u32) -> String {
 
 #[test]
 fn arithmetic_is_exact() {
-    let mut trial = Trial::new();
+    let trial = Trial::new();
     for (one, two, sign) in seeded((number(), number(), prop::sample::select(vec![1, -1])), 100) {
         let (a, b) = (one.thousandths * sign, two.thousandths);
         let left = format!("{}{}", if sign < 0 { "-" } else { "" }, one.text);
@@ -255,19 +251,18 @@ fn arithmetic_is_exact() {
             .map_or(0, |(_, rest)| rest.len() as u32);
         let quotient = (a * 10i128.pow(digits)).checked_div(b);
         for (operator, unit, wanted) in [
-            (("+", "plus"), "", Some(print(a + b, 3))),
-            (("-", "minus"), "", Some(print(a - b, 3))),
-            (("*", "times"), "", Some(print(a * b, 6))),
-            (("/", "divided"), "", quotient.map(|it| print(it, digits))),
-            (("-", "minus"), "%", Some(print(a - b, 3) + "%")),
+            ("+", "", Some(print(a + b, 3))),
+            ("-", "", Some(print(a - b, 3))),
+            ("*", "", Some(print(a * b, 6))),
+            ("/", "", quotient.map(|it| print(it, digits))),
+            ("-", "%", Some(print(a - b, 3) + "%")),
         ] {
             let (left, right) = (format!("{left}{unit}"), format!("{}{unit}", two.text));
             assert_eq!(
                 trial.infix(&left, operator, &right),
                 wanted,
-                "{left} {operator:?} {right}"
+                "{left} {operator} {right}"
             );
         }
     }
-    check_cases(trial.cases);
 }

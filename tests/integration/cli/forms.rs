@@ -1,7 +1,7 @@
-//! The forms of a runbook are short enough to read, and agree with each other.
+//! Plans, runs and `status` are short enough to read, and files mean the same however they are written.
 
 use std::fs;
-use std::os::unix::fs::{PermissionsExt, symlink};
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -9,7 +9,7 @@ use quorate::library::RUNBOOKS;
 use regex::Regex;
 use serde_json::{Value, json};
 
-use crate::support::{Finish, is_sampled, path_with_program, program};
+use crate::support::{Finish, path_with_program, program};
 
 /// Both streams of a command line.
 fn printed(line: &str) -> String {
@@ -27,7 +27,7 @@ fn shell(folder: &Path, script: &str) -> std::process::Output {
     command
         .env("PATH", path)
         .env("QUORATE_JOURNAL", folder.join("journal"));
-    command.env("QUORATE_SIMULATED", "1").finish()
+    command.finish()
 }
 
 fn install(folder: &Path, name: &str, text: &str) {
@@ -81,52 +81,6 @@ fn plans_have_no_long_lines() {
 }
 
 #[test]
-fn a_script_of_commands_that_cannot_finish_changes_nothing() {
-    let folder = tempfile::tempdir().expect("a folder");
-    install(folder.path(), "ssh", "echo \"$*\" >>sent");
-    for (words, finishes) in [
-        ("update-nodes --sim", false),
-        ("network-maintenance --sim", false),
-        ("patroni-rolling-restart --sim", false),
-        ("patroni-rolling-restart --sim --limit n2", true),
-    ] {
-        // Every check passes, and no node leads.
-        let script = format!(
-            "rm -f sent; quorate plan {words} --commands | sed 's/^steps </check() {{ :; }}; await() {{ :; }}; confirm() {{ :; }}; decide() {{ answer=no; }}; &/' | sh"
-        );
-        let output = shell(folder.path(), &script);
-        let outcome = (output.status.success(), folder.path().join("sent").exists());
-        assert_eq!(outcome, (finishes, finishes), "{words}: {output:?}");
-    }
-}
-
-#[test]
-fn expanded_scripts_start_with_every_awk() {
-    let folder = tempfile::tempdir().expect("a folder");
-    install(
-        folder.path(),
-        "ssh",
-        ": >reached; kill -TERM \"$(cat pid)\"; exit 255",
-    );
-    for runbook in complete_runbooks().filter(|it| *it == "patch-nodes" || is_sampled(it)) {
-        assert!(
-            shell(folder.path(), &format!("quorate expand {runbook} --sim >script"))
-                .status
-                .success()
-        );
-        for awk in ["mawk", "gawk", "busybox"] {
-            let _ = ["awk", "reached"].map(|it| fs::remove_file(folder.path().join(it)));
-            symlink(Path::new("/usr/bin").join(awk), folder.path().join("awk")).expect("it is linked");
-            let output = shell(folder.path(), "echo $$ >pid; QUORATE_YES=1 exec sh script");
-            assert!(
-                folder.path().join("reached").exists(),
-                "{runbook}, {awk}: {output:?}"
-            );
-        }
-    }
-}
-
-#[test]
 fn a_password_file_is_read_alike_everywhere() {
     let folder = tempfile::tempdir().expect("a folder");
     let at = |name: &str| folder.path().join(name);
@@ -167,18 +121,15 @@ fn a_password_file_is_read_alike_everywhere() {
             "name = '{name}'\n[nodes.h1]\nconnection = 'local'\n[systems.kv]\npassword = {{ {source} = {file:?} }}\n"
         );
         fs::write(at("cluster.toml"), inventory).expect("it is written");
-        assert!(shell(folder.path(), "quorate expand r >script").status.success());
         for (bytes, wanted) in &files {
             fs::write(&file, bytes).expect("it is written");
-            for way in ["quorate run r", "dash script", "bash script", "busybox sh script"] {
-                let output = shell(folder.path(), &format!("rm -f got; {way}"));
-                let got = fs::read_to_string(at("got")).ok();
-                assert_eq!(
-                    (got.as_deref(), output.status.success()),
-                    (*wanted, wanted.is_some()),
-                    "{source}, {way}, {bytes:?}: {output:?}"
-                );
-            }
+            let output = shell(folder.path(), "rm -f got; quorate run r");
+            let got = fs::read_to_string(at("got")).ok();
+            assert_eq!(
+                (got.as_deref(), output.status.success()),
+                (*wanted, wanted.is_some()),
+                "{source}, {bytes:?}: {output:?}"
+            );
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::io::{Read, Write};
 use std::os::unix::net::UnixStream;
 
-use crate::wire::{Call, Reply, SOCKET, Wish};
+use crate::wire::{Call, Reply, SOCKET};
 
 /// All that this program is given to read.
 pub fn read_input() -> Result<String, String> {
@@ -30,10 +30,9 @@ pub fn reach_test() -> Result<UnixStream, String> {
 }
 
 /// Asks the test, which answers once.
-pub fn ask_test(mut stream: UnixStream, wish: Wish) -> Result<Reply, String> {
+pub fn ask_test(mut stream: UnixStream, call: &Call) -> Result<Reply, String> {
     let told = |why: &dyn std::fmt::Display| why.to_string();
-    let pid = std::process::id();
-    let mut line = serde_json::to_vec(&Call { pid, wish }).map_err(|why| told(&why))?;
+    let mut line = serde_json::to_vec(call).map_err(|why| told(&why))?;
     line.push(b'\n');
     stream.write_all(&line).map_err(|why| told(&why))?;
     let mut reply = Vec::new();

@@ -1,20 +1,24 @@
 //! One table of situations, put to everything that says whether a host may go down: the run, the scheduler, `status`, the
-//! prompt, the checker, the plan and the expanded script. Each situation is tried with each way to name its system and
-//! each way to take the host down.
+//! prompt, the checker and the plan. Each situation is tried with each way to name its system and each way to take the
+//! host down.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use libtest_mimic::Trial;
-use quorate::transport::Purpose;
-use quorate::{InventoryChoice, Project};
+use quorate::journal::Event;
+use quorate::plan::Plan;
+use quorate::run::run_plan;
+use quorate::simulator::{Shape, SimulatedCluster};
+use quorate::transport::{
+    Answer, Io, Outcome, Person, Purpose, Question, Request, Transport, TransportError,
+};
+use quorate::value::as_root_text;
+use quorate::{InventoryChoice, Project, RunOptions};
 use serde::Deserialize;
 
-use crate::case::{Case, compare_prepared};
-use crate::interpreter::{InterpreterRun, Prepared, run_interpreter};
-use crate::person::Said;
 use crate::pty::Terminal;
-use crate::support::{Finish, data, program, root};
+use crate::support::{Finish, data, is_sampled, program, root};
 
 #[derive(Deserialize)]
 struct Table {
@@ -34,7 +38,7 @@ struct Sequence {
     sends: Vec<String>,
 }
 
-#[derive(Deserialize, Clone)]
+#[derive(Deserialize)]
 struct Situation {
     system: String,
     cluster: String,
@@ -54,10 +58,14 @@ enum Naming {
     SystemsTable,
 }
 
-pub fn trials() -> Vec<Trial> {
-    let table: Table = toml::from_str(include_str!("../data/gate/table.toml")).expect("the table is good");
-    let mut trials = Vec::new();
-    for (name, situation) in &table.situations {
+fn table() -> Table {
+    toml::from_str(include_str!("../../data/gate/table.toml")).expect("the table is good")
+}
+
+#[test]
+fn all_who_judge_a_host_agree() {
+    let table = &table();
+    let try_ways = |name: &str, situation: &Situation| {
         let filled = |ways: &[String], mark, word: &Option<String>| -> Vec<String> {
             let words = word.iter();
             words
@@ -67,23 +75,30 @@ pub fn trials() -> Vec<Trial> {
         let mut ways = filled(&table.service_ways, "SERVICE", &situation.service);
         ways.extend(filled(&table.unit_ways, "UNIT", &situation.unit));
         ways.extend(table.host_ways.iter().cloned());
-        for way in ways {
-            let situation = situation.clone();
-            trials.push(Trial::test(format!("gate::{name}: {way}"), move || {
-                let sent = [Naming::Use, Naming::System, Naming::SystemsTable]
-                    .map(|it| ask_all(&situation, it, &way));
-                assert!(sent[0] == sent[1] && sent[1] == sent[2], "{sent:#?}");
-                Ok(())
-            }));
+        for way in ways.iter().filter(|way| is_sampled(format!("{name}: {way}"))) {
+            println!("{name}: {way}");
+            let sent =
+                [Naming::Use, Naming::System, Naming::SystemsTable].map(|it| ask_all(situation, it, way));
+            assert!(sent[0] == sent[1] && sent[1] == sent[2], "{sent:#?}");
         }
+    };
+    std::thread::scope(|scope| {
+        for (name, situation) in &table.situations {
+            // A panic names its thread, and so its situation.
+            let thread = std::thread::Builder::new().name(name.clone());
+            thread
+                .spawn_scoped(scope, move || try_ways(name, situation))
+                .expect("a thread can be started");
+        }
+    });
+}
+
+#[test]
+fn sequences_send_their_changes_in_order() {
+    for (name, sequence) in &table().sequences {
+        println!("{name}");
+        follow(sequence);
     }
-    for (name, sequence) in table.sequences {
-        trials.push(Trial::test(format!("gate::{name}"), move || {
-            follow(&sequence);
-            Ok(())
-        }));
-    }
-    trials
 }
 
 fn follow(sequence: &Sequence) {
@@ -93,7 +108,7 @@ fn follow(sequence: &Sequence) {
     let prepared = prepare(folder.path(), &choice, &sequence.runbook).expect("the runbook checks");
     let ran = run(&prepared);
     assert_eq!(ran.exit_code, sequence.exit_code, "{:?}", ran.message);
-    let sent = changes(&ran);
+    let sent = ran.changes;
     let mut rest = sent.iter();
     for part in &sequence.sends {
         assert!(
@@ -101,17 +116,6 @@ fn follow(sequence: &Sequence) {
             "no `{part}` in its place: {sent:#?}"
         );
     }
-    assert_eq!(script_differences(&prepared), Vec::<String>::new());
-}
-
-fn script_differences(prepared: &Prepared) -> Vec<String> {
-    let script = crate::expanded::expand(prepared, BTreeMap::new()).expect("it can be expanded");
-    let case = Case {
-        shell: "dash",
-        script: &script,
-        ..Case::default()
-    };
-    compare_prepared(&case, prepared).expect("the script runs")
 }
 
 /// Returns the changes that the run sends.
@@ -147,7 +151,7 @@ fn ask_all(situation: &Situation, naming: Naming, way: &str) -> Vec<String> {
 
     let prepared = prepare(format!("on {host} < {way} >\n")).expect("the runbook checks");
     let ran = run(&prepared);
-    let sent = changes(&ran);
+    let sent = ran.changes;
     assert_eq!(
         ran.exit_code,
         if *may_go { 0 } else { 4 },
@@ -173,10 +177,6 @@ fn ask_all(situation: &Situation, naming: Naming, way: &str) -> Vec<String> {
         "prompt, {naming:?}"
     );
 
-    if naming == Naming::System {
-        let differences = script_differences(&prepared);
-        assert!(differences.is_empty(), "script: {}", differences.join("\n"));
-    }
     // `status` reads no runbook, so it has no `use`.
     if naming != Naming::Use {
         let status = quorate(&["status", "--format", "json"]);
@@ -194,7 +194,7 @@ fn ask_all(situation: &Situation, naming: Naming, way: &str) -> Vec<String> {
         "scheduler, {naming:?}: {:?}",
         scheduled.message
     );
-    assert_eq!(changes(&scheduled), sent, "scheduler, {naming:?}");
+    assert_eq!(scheduled.changes, sent, "scheduler, {naming:?}");
 
     if let Some(group) = &situation.group {
         let codes = prepare(format!("on {group} in parallel < {way} >\n")).err();
@@ -202,6 +202,12 @@ fn ask_all(situation: &Situation, naming: Naming, way: &str) -> Vec<String> {
         assert!(is_refused, "checker, {naming:?}");
     }
     sent
+}
+
+/// A runbook laid out for a simulated cluster.
+struct Prepared {
+    shape: Shape,
+    plan: Plan,
 }
 
 /// The error has the codes of the findings.
@@ -214,16 +220,65 @@ fn prepare(folder: &Path, choice: &InventoryChoice, text: &str) -> Result<Prepar
     }
     let plan = project.plan(&BTreeMap::new()).expect("it has no parameters");
     let shape = project.shape().expect("it is simulated").clone();
-    Ok(Prepared { shape, plan, project })
+    Ok(Prepared { shape, plan })
 }
 
-fn run(prepared: &Prepared) -> InterpreterRun {
-    run_interpreter(prepared, &[], &[], &Said::new(), &prepared.cluster())
+struct Ran {
+    exit_code: i32,
+    message: Option<String>,
+    /// Each as its node and its command.
+    changes: Vec<String>,
 }
 
-fn changes(ran: &InterpreterRun) -> Vec<String> {
-    let acts = ran.carried.iter().filter(|it| it.purpose == Purpose::Act);
-    acts.map(|it| format!("{} {}", it.node, it.command)).collect()
+struct Spy<'c>(&'c SimulatedCluster, RefCell<Vec<String>>);
+
+#[async_trait::async_trait(?Send)]
+impl Transport for Spy<'_> {
+    async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
+        if request.purpose == Purpose::Act {
+            let node = request.node.as_ref().map_or("localhost", |it| it.as_str());
+            let text = request.command.as_str().to_owned();
+            let text = if request.as_root {
+                as_root_text(&text)
+            } else {
+                text
+            };
+            self.1.borrow_mut().push(format!("{node} {text}"));
+        }
+        self.0.transport().carry_out(request).await
+    }
+}
+
+/// Says yes to everything, so that only a guard can refuse.
+struct Willing;
+
+#[async_trait::async_trait(?Send)]
+impl Person for Willing {
+    async fn ask(&self, _: &Question) -> Answer {
+        Answer::Yes
+    }
+}
+
+fn run(Prepared { shape, plan }: &Prepared) -> Ran {
+    let cluster = SimulatedCluster::new(shape.clone());
+    cluster.learn(&plan.program, &plan.inventory);
+    let spy = Spy(&cluster, RefCell::default());
+    let io = Io {
+        transport: &spy,
+        clock: &cluster.clock(),
+        person: &cluster.person(Box::new(Willing)),
+    };
+    let ending = cluster.block_on(run_plan(
+        plan,
+        io,
+        &RunOptions::default(),
+        &mut Vec::<Event>::new(),
+    ));
+    Ran {
+        exit_code: i32::from(ending.exit_code),
+        message: ending.failure.map(|it| it.message),
+        changes: spy.1.take(),
+    }
 }
 
 /// Whether the prompt offers to run a line. It does not if the line would be refused.

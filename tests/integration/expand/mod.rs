@@ -1,6 +1,0 @@
-//! Expanded scripts.
-
-mod forms;
-mod real_shells;
-mod shell_values;
-mod shellcheck;
