@@ -108,7 +108,6 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
         raise ValueError(f"a runbook begins with one of {', '.join(WAYS)}, and one of {', '.join(STYLES)}")
     if unknown := set(runbook[2:]) - set(SURROUNDINGS):
         raise ValueError(f"`{min(unknown)}` is none of {', '.join(SURROUNDINGS)}")
-    is_expanded = job == "script" or "expanded" in runbook
     restarts_system = job in ("restart", "script") or "with-member" in runbook
 
     systems = {*some("systems", {"etcd": 0.5, "redis": 0.4, "patroni": 0.15, "nginx": 0.5})}
@@ -121,11 +120,9 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
     servers = sorted({host for system in present for host in parts[system]})
 
     traits = some("traits", {
-        # An expanded script cannot ask for a password.
-        "password": 0 if is_expanded else 0.2,
+        "password": 0.2,
         "bastion": 0.25,
-        # After a reboot, only a run starts what was not enabled.
-        "not-enabled": 0.3 if application in SYSTEM_UNITS and "expanded" not in runbook else 0,
+        "not-enabled": 0.3 if application in SYSTEM_UNITS else 0,
         "terminal": 0.4,
         # `init` finds the health check of a plain unit itself.
         "health-check": 1 if fault.flaw == "answers-500" and application not in SYSTEM_UNITS else 0.3,
@@ -149,7 +146,7 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
     for name in ("moment", "cue"):
         parts.setdefault(name, (pick(name, "0112"), str(pick(name + " delay", range(4)))))
     parts.setdefault("lasts", () if parts["fault"] == ("never-returns",) else pick("lasts", [(), ("25",), ("45",)]))
-    persons = [it for it in PERSONS if it not in NEED_A_RUN or not (job == "take-out" or is_expanded)]
+    persons = [it for it in PERSONS if it not in NEED_A_RUN or job != "take-out"]
     word("person", ["none"] * 5 + persons, ("none", *PERSONS))
     # Only a run with packages has a way back, and a colleague needs the journal for a resume.
     habits = [it for it in HABITS if it != "goes-back" or (parts["fault"][0], application) == ("bad-package", "service")]

@@ -7,6 +7,7 @@ from .draw import Night, Words
 from .faults import FAULTS
 from .runbook import write_runbook
 
+EXPAND_AND_RUN = "expand-and-run.sh"
 UNITS = {"redis": "redis-server"}
 SERVER_PACKAGES = {
     "etcd": ["etcd-server"], "patroni": ["patroni"], "nginx": ["nginx"],
@@ -67,7 +68,9 @@ def steps(night: Night, folder: Path) -> list[list[str]]:
     elif job in ("restart", "script"):
         runbook = f"{night.subject[0]}-rolling-restart --set settle=2s"
     if night.is_expanded:
-        return [["env", "QUORATE_YES=1", "sh", "-c", f"quorate expand {runbook}{limit} >job.sh && exec sh job.sh"]]
+        # A script refuses an inventory that has changed, so an operator who starts again also expands again.
+        (folder / EXPAND_AND_RUN).write_text(f'quorate expand {runbook}{limit} >job.sh && exec sh job.sh "$@"\n')
+        return [["sh", EXPAND_AND_RUN, "--yes"]]
     return [f"quorate run {runbook} --yes{limit}".split()]
 
 

@@ -309,7 +309,7 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
         words = first
     elif offered:
         words = ["quorate", "resume", offered[-1]]
-    elif was_killed and first[0] == "quorate" and first[1] in ("run", "on"):
+    elif was_killed and first[1] in ("run", "on", jobs.EXPAND_AND_RUN):
         # There is no summary, so the operator does what the manual says.
         words = ["quorate", "resume"]
     else:
@@ -323,10 +323,4 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
             # After the command of `on`, a flag would be part of it.
             at = 2 if words[:2] == ["quorate", "on"] else len(words)
             words = words[:at] + flag.split() + ["it was killed"] * (flag == "--take-over") + words[at:]
-    # Unlike a run, a script does not return a repaired host by itself.
-    left = re.search(r"and run `(quorate put-back [\w-]+)`", summary)
-    if left and words[-2] == "-c":
-        words = [*words[:-1], f"{left[1]} --yes && {words[-1]}"]
-    if "QUORATE_TAKE_OVER" in summary:
-        words = ["env", "QUORATE_TAKE_OVER=it was killed", *words]
     return words
