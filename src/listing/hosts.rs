@@ -50,8 +50,12 @@ impl<'p> Walker<'p> {
                 continue;
             };
             let Some(host) = inner.node() else { continue };
-            let items = self.host_body(on, inner, body, !is_single && !on.any);
-            let deferred = self.variables.settle(std::mem::take(&mut self.deferred));
+            let mut items = self.host_body(on, inner, body, !is_single && !on.any);
+            let mut deferred = self.variables.settle(std::mem::take(&mut self.deferred));
+            // With a variable for the host's name in it, a secret would no longer be found.
+            for item in items.iter_mut().chain(&mut deferred) {
+                item.rewrite(&mut |content| content.mask(self.plan.inventory.secrets()));
+            }
             if is_single {
                 self.deferred = outer;
                 let others = known.filter(|it| it.len() > 1 && resolved.step.acts());

@@ -1,7 +1,7 @@
 //! The lines of a listing, as a tree.
 
 use super::line::{JOINERS, Line, replace_host};
-use crate::inventory::NodeName;
+use crate::inventory::{InventorySecrets, NodeName};
 use crate::plan::StepId;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,6 +72,15 @@ impl Content {
             | Content::Block(text)
             | Content::Fallback(text) => Some(text),
             Content::Command(_) | Content::Value(_) => None,
+        }
+    }
+
+    pub fn mask(&mut self, secrets: &InventorySecrets) {
+        if let Content::Command(line) = self {
+            secrets.mask(&mut line.before);
+            secrets.mask(&mut line.after);
+        } else if let Some(text) = self.words_mut() {
+            secrets.mask(text);
         }
     }
 

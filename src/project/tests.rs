@@ -62,6 +62,7 @@ fn run(shape: &str, text: &str, set: &[(&str, &str)], options: &RunOptions) -> (
         yes: true,
         named: BTreeMap::new(),
         simulated: true,
+        program: None,
     };
     let (transport, clock, person) = (
         cluster.transport(),
