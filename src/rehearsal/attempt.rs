@@ -106,19 +106,18 @@ impl BaselineResult {
 
     /// An act that was done more often than in the baseline run before its point `joined_at`.
     fn find_repeated<'d>(&self, done: &'d [Done], joined_at: usize) -> Option<&'d Act> {
-        // A step is the same an hour later, even if its command has the time in it.
         let mut allowed: HashMap<_, isize> = HashMap::default();
         for (act, point) in &self.done {
             // A `retry` asks for its repetitions. A start is only sent to a service that is down at that moment.
             let is_start = act.service.as_ref().is_some_and(|(_, action)| action == "start");
             if *point < joined_at || !(act.path.is_retried() || is_start) {
-                *allowed.entry((&act.path, &act.node)).or_default() += isize::from(*point < joined_at);
+                *allowed.entry(act.identity()).or_default() += isize::from(*point < joined_at);
             }
         }
         let acts = done.iter().map(|(act, _)| &**act);
         acts.filter(|act| !crate::transport::StepPath::is_repair(act.path.as_str()))
             .find(|act| {
-                let left = allowed.entry((&act.path, &act.node)).or_insert(1);
+                let left = allowed.entry(act.identity()).or_insert(1);
                 *left -= 1;
                 *left < 0
             })

@@ -57,6 +57,15 @@ pub(super) struct Act {
     pub service: Option<(String, String)>,
 }
 
+impl Act {
+    /// What two acts share if one repeats the other. A step is the same an hour later, even if its command has the time
+    /// in it; but `start a b` is one step with an act for each service.
+    pub fn identity(&self) -> (&StepPath, Option<&NodeName>, Option<&str>) {
+        let of_service = self.service.is_some().then_some(self.command.as_str());
+        (&self.path, self.node.as_ref(), of_service)
+    }
+}
+
 /// An act that succeeded, and at which point.
 pub(super) type Done = (Arc<Act>, usize);
 

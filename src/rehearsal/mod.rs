@@ -27,8 +27,6 @@ mod seen;
 mod shrink;
 mod story;
 
-#[doc(hidden)]
-pub use crate::renamed::rehearsal::*;
 pub use comparison::compare_with_baseline;
 pub use coverage::Coverage;
 pub use error::RehearsalError;
