@@ -16,8 +16,11 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! [`InventoryChoice::File`] chooses real hosts. Such a run takes the maintenance lock; for a journal, see
-//! [`Project::begin_journaled`]. Paths that this page omits keep compiling once they are released.
+//! [`InventoryChoice::File`] chooses real hosts. Such a run takes the maintenance lock; the command line
+//! adds a journal.
+//!
+//! The library promises only what this example uses. Its hidden modules are public for the tests and benches, and
+//! change freely.
 
 #[doc(hidden)]
 pub mod check;
@@ -52,7 +55,6 @@ mod preview;
 pub mod project;
 #[doc(hidden)]
 pub mod rehearsal;
-mod renamed;
 #[doc(hidden)]
 pub mod repl;
 #[doc(hidden)]

@@ -30,8 +30,6 @@ pub(super) struct Bypasses {
     main: String,
     /// Whether any service is guarded.
     has_roles: bool,
-    /// Whether a plain reboot counts as `reboot` even if none is.
-    pub(super) awaits_any_reboot: bool,
     /// The modules that only a group's name has suggested. They guard commands, but refuse none.
     suggested: HashSet<String>,
     /// The `risk` lines that say how a command takes a service down.
@@ -202,10 +200,6 @@ impl Bypasses {
                 }
             });
         }
-    }
-
-    pub(super) fn awaits_reboots(&self) -> bool {
-        self.has_roles || self.awaits_any_reboot
     }
 
     pub(super) fn is_suggested(&self, module: &str) -> bool {

@@ -256,6 +256,7 @@ impl Checker<'_, '_> {
             });
         } else if !self.is_built_in
             && let Found::One(index) = self.declared.constants.find(&self.module, text)
+            && !self.declared.constants.entries[index].is_built_in
         {
             self.findings.push(NameError::ShadowedName {
                 name: name.node.clone(),

@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use super::bypass::Bypasses;
 use super::conventions::OWN_UPGRADES;
+use super::conventions::names_leader;
 use super::error::{EffectError, NameError, UseError};
 use super::findings::Findings;
 use super::hints::Hints;
@@ -106,7 +107,22 @@ pub(super) fn collect_declarations(
     ] {
         visibility.clone_from(&declared.visibility);
     }
-    declared.constants.hide_new(|_| true);
+    give_way_to_inventory(&mut declared, modules, main, inventory);
+    declared.settings = Settings::collect(modules, &declared, inventory, findings);
+    declared.models.sort_by_key(|entry| entry.module != main.name);
+    for module in modules.iter().chain([main]) {
+        check_with(module, &declared, findings);
+    }
+    declared.bypasses = Bypasses::collect(&declared, &main.name, findings);
+    declared
+}
+
+/// In the user's files, a name means what the inventory has under it, and not a standard module's constant or fact.
+fn give_way_to_inventory(declared: &mut Declared, modules: &[Module], main: &Module, inventory: &Inventory) {
+    declared
+        .constants
+        .hide(|it| inventory.variables.contains_key(&it.name));
+    // Words as common as `now` and `age` also give way to a node's variable, a service and a module's group.
     let is_taken = |name: &&str| {
         inventory.variable_names().any(|known| known == *name)
             || declared.services.named(name).next().is_some()
@@ -115,19 +131,18 @@ pub(super) fn collect_declarations(
             })
     };
     let taken: Vec<&str> = CLOCK_FACTS.into_iter().filter(is_taken).collect();
-    declared.facts.hide_new(|name| {
-        inventory.group(name).is_some() || inventory.find(name).is_some() || taken.contains(&name)
+    declared.facts.hide(|fact| {
+        let name = fact.name.as_str();
+        let is_in_inventory = inventory.group(name).is_some() || inventory.find(name).is_some();
+        // Who leads is measured, whatever a group claims. And a module expects the groups that it lists after `also`.
+        let stays = || {
+            names_leader(name)
+                || modules
+                    .iter()
+                    .any(|it| it.name == fact.module && it.accepts_group(name))
+        };
+        (is_in_inventory && !stays()) || taken.contains(&name)
     });
-    declared.settings = Settings::collect(modules, &declared, inventory, findings);
-    declared.models.sort_by_key(|entry| entry.module != main.name);
-    for module in modules.iter().chain([main]) {
-        check_with(module, &declared, findings);
-    }
-    declared.bypasses = Bypasses::collect(&declared, &main.name, findings);
-    declared.bypasses.awaits_any_reboot = !inventory
-        .installation
-        .predates(crate::inventory::Revision::WatchedHosts);
-    declared
 }
 
 /// Adds the items of each module's `own-upgrades` to the list `held-by-systems` of the module `packages`.
@@ -164,7 +179,7 @@ fn collect_module(module: &Module, is_main: bool, declared: &mut Declared, findi
                     value: (**value).clone(),
                     kind: Type::Any,
                 };
-                let added = declared.constants.add(module, "let", name, constant);
+                let added = declared.constants.add(module, name, constant);
                 report_twice("constant", name, added, findings);
             }
             Statement::Irreversible
@@ -264,27 +279,25 @@ fn collect_declaration(
         Declaration::Simulate(simulate) => declare_model(module, simulate, declared, findings),
         Declaration::Fact(fact) => {
             let definition = define_fact(module, fact, doc(fact.name.span), findings);
-            let added = declared.facts.add(module, "fact", &fact.name, definition);
+            let added = declared.facts.add(module, &fact.name, definition);
             report_twice("fact", &fact.name, added, findings);
         }
         Declaration::Guard(guard) => {
             let doc = describe_implied(guard).or_else(|| doc(guard.name.span));
             let definition = define_guard(module, guard, doc, findings);
-            let added = declared.guards.add(module, "guard", &guard.name, definition);
+            let added = declared.guards.add(module, &guard.name, definition);
             report_twice("guard", &guard.name, added, findings);
         }
         Declaration::Verb(verb) => {
             let definition = define_verb(module, verb, doc(verb.name.span), declared, findings);
-            let added = declared.verbs.add(module, "verb", &verb.name, definition);
+            let added = declared.verbs.add(module, &verb.name, definition);
             report_twice("verb", &verb.name, added, findings);
         }
         Declaration::Service(service) => {
             let (mut definition, notes) = collect_service(module, service, findings);
             definition.doc = doc(service.name.span);
             definition.group = declared.group(&module.name, &definition.group).to_owned();
-            let added = declared
-                .services
-                .add(module, "service", &service.name, definition);
+            let added = declared.services.add(module, &service.name, definition);
             if added.is_ok() {
                 declared.service_notes.push(notes);
             }
@@ -321,7 +334,6 @@ fn declare_model(module: &Module, simulate: &Simulate, declared: &mut Declared, 
                 module: module.name.clone(),
                 span: at,
                 is_built_in: module.is_built_in,
-                gives_way: false,
                 item: ModelDefinition {
                     pattern,
                     module: module.name.clone(),
@@ -484,9 +496,10 @@ pub(super) fn read_type(written: &Spanned<TypeExpression>, findings: &mut Findin
                     at: written.span,
                     help: Some(
                         findings
-                            .suggest(name, Type::names().map(|(known, _)| known))
+                            .suggest(name, Type::NAMES.into_iter().map(|(known, _)| known))
                             .unwrap_or_else(|| {
-                                let known: Vec<&str> = Type::names().map(|(known, _)| known).collect();
+                                let known: Vec<&str> =
+                                    Type::NAMES.into_iter().map(|(known, _)| known).collect();
                                 format!(
                                     "the types are {}, `[a b c]` and `table(column: type)`",
                                     known.join(", ")

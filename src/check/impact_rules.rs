@@ -129,7 +129,7 @@ impl Rules<'_> {
             }
             impact.takes_host_down = true;
             let comes_back = reboots_now(words);
-            if comes_back && !command.manner.is_conditional && self.bypasses.awaits_reboots() {
+            if comes_back && !command.manner.is_conditional {
                 impact.reboots = true;
                 return;
             }

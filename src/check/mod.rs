@@ -110,7 +110,6 @@ pub use program::{
     ServiceDefinition, VerbDefinition,
 };
 pub use reading::{NamedValue, Reading, Reference};
-#[doc(hidden)]
 pub(crate) use scope::{KnownValue, KnownValues};
 pub(crate) use settings::{UnitDefinition, is_setting_statement};
 pub use uses::{Use, find_uses};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::diagnostic::Span;
-use crate::syntax::Script;
+use crate::syntax::{Declaration, Script, Statement};
 
 /// A file that takes part: the script itself or a module it uses.
 #[derive(Debug, Clone)]
@@ -24,6 +24,16 @@ pub struct Module {
 }
 
 impl Module {
+    /// Whether a group of this name may stand in for one that the module needs.
+    pub(super) fn accepts_group(&self, name: &str) -> bool {
+        self.script.statements.iter().any(|statement| match &statement.node {
+            Statement::Declaration(declaration) => {
+                matches!(&**declaration, Declaration::Group { also, .. } if also.iter().any(|it| it == name))
+            }
+            _ => false,
+        })
+    }
+
     /// Where a place is in its text, if it is there.
     pub(crate) fn offset_of(&self, at: Span) -> Option<usize> {
         let offset = at.start.checked_sub(self.base)? as usize;

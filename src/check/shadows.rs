@@ -6,7 +6,6 @@ use super::findings::Findings;
 use super::module::Module;
 use super::uses::find_uses;
 use crate::inventory::Inventory;
-use crate::library::is_later_name;
 
 /// Reports definitions that would hide those of a used module, and with them its guards.
 pub(super) fn check_shadows(modules: &[Module], main: &Module, declared: &Declared, findings: &mut Findings) {
@@ -70,11 +69,11 @@ fn report_hidden<T>(
         let Some(seen) = seen.get(&entry.module) else {
             continue;
         };
-        let word = if what == "constant" { "let" } else { what };
+        // A standard module's name gives way to the user's, but a service that did so would lose its guards.
         let hidden = symbols.named(&entry.name).find(|other| {
             other.module != entry.module
                 && seen.contains(&other.module)
-                && !is_later_name(&other.module, word, &entry.name)
+                && (!other.is_built_in || what == "service")
         });
         let Some(hidden) = hidden else { continue };
         let module = hidden.module.clone();

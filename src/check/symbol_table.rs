@@ -6,14 +6,13 @@ use foldhash::HashMap;
 use super::module::Module;
 use super::visibility::{Candidate, Visibility};
 use crate::diagnostic::{Span, Spanned};
-use crate::library::{is_later_name, is_private_name, release_of_name};
+use crate::library::is_private_name;
 
 /// All definitions of one kind, found by `module.name`, or by `name` where only one module has it.
 pub(super) struct SymbolTable<T> {
     pub(super) entries: Vec<Entry<T>>,
     full: HashMap<String, usize>,
     short: HashMap<String, Vec<usize>>,
-    kind: &'static str,
     pub(super) visibility: Arc<Visibility>,
     /// The entries that a bare name finds only in shipped files.
     hidden: HashSet<usize>,
@@ -25,8 +24,6 @@ pub(super) struct Entry<T> {
     pub(super) module: String,
     pub(super) span: Span,
     pub(super) is_built_in: bool,
-    /// Whether a standard module got the name after the first release: then it gives way to a user's module.
-    pub(super) gives_way: bool,
     pub(super) item: T,
 }
 
@@ -60,7 +57,6 @@ impl<T> Default for SymbolTable<T> {
             entries: Vec::new(),
             full: HashMap::default(),
             short: HashMap::default(),
-            kind: "",
             visibility: Arc::default(),
             hidden: HashSet::new(),
         }
@@ -68,20 +64,12 @@ impl<T> Default for SymbolTable<T> {
 }
 
 impl<T> SymbolTable<T> {
-    /// Adds a definition of a kind, as `released-names.txt` calls it; gives back where the first one is when the
-    /// module has two of the name.
-    pub(super) fn add(
-        &mut self,
-        module: &Module,
-        kind: &'static str,
-        name: &Spanned<String>,
-        item: T,
-    ) -> Result<(), Span> {
+    /// Adds a definition; gives back where the first one is when the module has two of the name.
+    pub(super) fn add(&mut self, module: &Module, name: &Spanned<String>, item: T) -> Result<(), Span> {
         let full = format!("{}.{}", module.name, name.node);
         if let Some(first) = self.full.get(&full) {
             return Err(self.entries[*first].span);
         }
-        self.kind = kind;
         let index = self.entries.len();
         self.full.insert(full, index);
         self.short.entry(name.node.clone()).or_default().push(index);
@@ -90,26 +78,22 @@ impl<T> SymbolTable<T> {
             module: module.name.clone(),
             span: name.span,
             is_built_in: module.is_built_in,
-            gives_way: module.is_built_in && is_later_name(&module.name, kind, &name.node),
             item,
         });
         Ok(())
     }
 
-    /// Hides names that came after the second release from users' scripts, where they may already mean something else.
-    pub(super) fn hide_new(&mut self, may_be_taken: impl Fn(&str) -> bool) {
+    /// Hides names of standard modules from the user's files, where the inventory has given them a meaning.
+    pub(super) fn hide(&mut self, is_taken: impl Fn(&Entry<T>) -> bool) {
         for (index, entry) in self.entries.iter().enumerate() {
-            if entry.gives_way
-                && may_be_taken(&entry.name)
-                && release_of_name(&entry.module, self.kind, &entry.name).is_none_or(|release| release > 1)
-            {
+            if entry.is_built_in && is_taken(entry) {
                 self.hidden.insert(index);
             }
         }
     }
 
-    /// Those of the definitions of `name` that it may mean in `module`.
-    fn meant(&self, module: &str, name: &str, places: &[usize]) -> Vec<usize> {
+    /// Those of the definitions of a name that it may mean in `module`.
+    fn meant(&self, module: &str, places: &[usize]) -> Vec<usize> {
         let visible = places
             .iter()
             .filter(|index| !self.entries[**index].is_private())
@@ -120,7 +104,7 @@ impl<T> SymbolTable<T> {
             is_built_in: self.entries[index].is_built_in,
         });
         let mut candidates = candidates.collect();
-        self.visibility.narrow(module, (self.kind, name), &mut candidates);
+        self.visibility.narrow(module, &mut candidates);
         candidates.iter().map(|candidate| candidate.index).collect()
     }
 
@@ -130,7 +114,7 @@ impl<T> SymbolTable<T> {
             if let Some(own) = short.iter().find(|index| self.entries[**index].module == module) {
                 return Found::One(*own);
             }
-            return match self.meant(module, name, short).as_slice() {
+            return match self.meant(module, short).as_slice() {
                 [] => Found::Nothing,
                 [one] => Found::One(*one),
                 several => Found::Several(several.to_vec()),

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use super::module::Module;
 use super::uses::find_uses;
 use crate::inventory::Inventory;
-use crate::library::{RELEASES, RUNBOOKS, is_later_module, release_of_name};
+use crate::library::RUNBOOKS;
 use crate::syntax::{VerbCall, find_all};
 
 /// How the modules of a script came to be loaded.
@@ -96,8 +96,9 @@ impl Visibility {
         self.shipped.contains(module)
     }
 
-    /// Narrows the definitions of `name` to those that it can mean in `viewer`. If several remain, it is ambiguous.
-    pub fn narrow(&self, viewer: &str, (kind, name): (&str, &str), candidates: &mut Vec<Candidate<'_>>) {
+    /// Narrows the definitions of a name to those that it can mean in `viewer`: the user's own, or else that of a module
+    /// in `use`, or else that of the inventory's `system`. If several remain, it is ambiguous.
+    pub fn narrow(&self, viewer: &str, candidates: &mut Vec<Candidate<'_>>) {
         let is_used = |it: &Candidate<'_>| self.uses.get(viewer).is_some_and(|used| used.contains(it.module));
         candidates.retain(|it| !self.suggested.contains(it.module) || self.suggested.contains(viewer));
         prefer(candidates, |it| !self.declared.contains(it.module));
@@ -105,23 +106,10 @@ impl Visibility {
             prefer(candidates, is_used);
         }
         prefer(candidates, |it| !self.bystanders.contains(it.module));
-        // A name that a standard module got after its first release must not capture one that scripts used before.
-        let release = |it: &Candidate<'_>| release_of_name(it.module, kind, name);
-        for newest in (1..RELEASES.len()).rev() {
-            prefer(candidates, |it| {
-                !it.is_built_in || release(it).is_some_and(|release| release <= newest)
-            });
-        }
-        prefer(candidates, |it| {
-            !it.is_built_in || is_later_module(it.module) || release(it) == Some(0)
-        });
+        prefer(candidates, |it| !it.is_built_in || is_used(it));
         prefer(candidates, |it| self.implied.as_deref() != Some(it.module));
-        // A later module gives way to the user's own and to the basics, but not to another system.
-        if candidates.iter().any(|it| !it.is_built_in || it.module == "base") {
-            prefer(candidates, |it| !it.is_built_in || !is_later_module(it.module));
-        } else {
-            prefer(candidates, is_used);
-        }
+        prefer(candidates, |it| !it.is_built_in);
+        prefer(candidates, is_used);
     }
 }
 

@@ -282,7 +282,7 @@ fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_parked
         Ok(ending) => {
             let failure = ending.failure.as_ref();
             notifier.send(
-                // Released versions send `failed` for a park at a manual step.
+                // `parked` is documented only for a pause between hosts.
                 if has_parked && ending.exit_code == 9 {
                     "parked"
                 } else {

@@ -19,7 +19,7 @@ use crate::inventory::NodeSet;
 use crate::journal::{Account, RunState};
 use crate::plan::{Plan, Step, StepKind};
 use crate::project::{limit_of_remaining, read_limit};
-use crate::report::neutralise_text;
+use crate::report::{describe_other_revision, neutralise_text};
 use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::transport::{Answers, StepPath};
@@ -40,6 +40,10 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         return Err(Stop::Usage(format!(
             "run {run} needs no resume; repeat `quorate {title}`"
         )));
+    }
+    if !interrupted.account.is_current_revision() {
+        say(&describe_other_revision(&interrupted.account));
+        return Ok(Exit::Usage);
     }
     if !flags.mark.is_empty() {
         return mark_steps(interrupted, &read_marks(&flags.mark)?, &again);
@@ -133,7 +137,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         left_out,
         is_dry_run: flags.dry_run,
     };
-    let mut journaled = interrupted.reopen_with(&project, &changes, &continuation)?;
+    let mut journaled = interrupted.reopen(&project, &changes, &continuation)?;
     journaled.journal.borrow_mut().step_names = step_names;
     // A correction in quorate itself can add a step, such as one that `--limit` used to skip.
     journaled.may_pass_over |= flags.accept_changes;
@@ -274,9 +278,9 @@ fn choose_newest(accounts: &[Account]) -> Choice<'_> {
         .filter(|account| !account.opening.is_session && !account.was_locked_out() && !account.only_looked());
     match runs.next() {
         // That somebody carries it out is found, and told, where it is taken up.
-        Some(newest) if newest.is_resumable() || newest.state == RunState::Alive => Choice::Newest(newest),
+        Some(newest) if newest.is_unfinished() || newest.state == RunState::Alive => Choice::Newest(newest),
         _ => runs
-            .find(|account| account.is_resumable())
+            .find(|account| account.is_unfinished())
             .map_or(Choice::None, Choice::Older),
     }
 }

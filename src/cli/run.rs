@@ -143,11 +143,15 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
         !(names.contains(name.as_str())
             || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
             || *name == crate::transport::resume_names::REPEAT_AFTER_REPAIR
-            || crate::transport::resume_names::former_name(name).is_some()
             || *name == crate::transport::resume_names::COUNT_AS_DONE
-            || ["undo-", "step-", "anew-", "done-"]
-                .iter()
-                .any(|known| name.starts_with(known)))
+            || [
+                "undo-",
+                "step-",
+                crate::transport::resume_names::REPEAT_UNDONE,
+                "done-",
+            ]
+            .iter()
+            .any(|known| name.starts_with(known)))
     }) else {
         return Ok(());
     };

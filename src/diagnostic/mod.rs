@@ -11,8 +11,6 @@ mod span;
 mod suggest;
 pub(crate) mod text;
 
-#[doc(hidden)]
-pub use crate::renamed::diagnostic::*;
 pub use problems::{Meant, Problem, Problems};
 pub use render::{Style, render_json, render_problem, render_problems};
 pub use screen::keep_on_one_row;

@@ -2,53 +2,22 @@
 
 use std::fmt::Write as _;
 
-/// Why bytes are no text.
+/// The first line, from 1, of bytes that are no text.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum NotText {
-    /// The first byte that is not UTF-8, and its line, from 1.
-    Utf8 { line: usize, byte: u8 },
-    /// They begin as this encoding, and break off or go on as something else.
-    Broken(&'static str),
+pub(crate) struct NotText {
+    pub line: usize,
 }
 
-/// Decodes UTF-8, and UTF-16 or UTF-32 of either byte order. Windows PowerShell writes UTF-16 for `>`.
-pub(crate) fn decode_text(bytes: Vec<u8>) -> Result<String, NotText> {
-    // Without a byte order mark, the zeros of the first letters show the encoding.
-    let (width, is_little) = match bytes[..] {
-        [0xff, 0xfe, 0, 0, ..] => (4, true),
-        [0, 0, 0xfe, 0xff, ..] => (4, false),
-        [0xff, 0xfe, ..] | [1..128, 0, 1..128, 0, ..] => (2, true),
-        [0xfe, 0xff, ..] | [0, 1..128, 0, 1..128, ..] => (2, false),
-        _ => return decode_utf8(bytes),
-    };
-    let units = bytes.chunks_exact(width).map(|unit| {
-        let add = |number: u32, byte: &u8| number << 8 | u32::from(*byte);
-        match is_little {
-            true => unit.iter().rev().fold(0, add),
-            false => unit.iter().fold(0, add),
-        }
-    });
-    let (name, text): (_, Option<String>) = match width {
-        2 => (
-            "UTF-16",
-            char::decode_utf16(units.map(|unit| unit as u16))
-                .map(Result::ok)
-                .collect(),
-        ),
-        _ => ("UTF-32", units.map(char::from_u32).collect()),
-    };
-    let text = text
-        .filter(|_| bytes.len().is_multiple_of(width))
-        .ok_or(NotText::Broken(name))?;
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned())
-}
-
-fn decode_utf8(bytes: Vec<u8>) -> Result<String, NotText> {
-    String::from_utf8(bytes).map_err(|error| {
-        let (before, rest) = error.as_bytes().split_at(error.utf8_error().valid_up_to());
-        let line = before.iter().filter(|byte| **byte == b'\n').count() + 1;
-        NotText::Utf8 { line, byte: rest[0] }
-    })
+/// Decodes UTF-8, or UTF-16 if a byte order mark says so, and drops that mark. Windows PowerShell writes UTF-16 for `>`.
+pub(crate) fn decode_text(bytes: &[u8]) -> Result<String, NotText> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    // Other wide encodings decode without an error, but full of zeros.
+    match text.find(|it| it == '\0' || (is_malformed && it == char::REPLACEMENT_CHARACTER)) {
+        Some(at) => Err(NotText {
+            line: text[..at].matches('\n').count() + 1,
+        }),
+        None => Ok(text.into_owned()),
+    }
 }
 
 /// Makes a line feed of each carriage return that stands alone; every other byte keeps its place.
@@ -128,28 +97,19 @@ mod tests {
     #[test]
     fn wide_encodings_are_decoded() {
         let text = "web1 é 😀\r\n";
-        for marked in [text.to_owned(), format!("\u{feff}{text}")] {
-            for order in [u16::to_le_bytes, u16::to_be_bytes] {
-                let bytes: Vec<u8> = marked.encode_utf16().flat_map(order).collect();
-                assert_eq!(decode_text(bytes.clone()).as_deref(), Ok(text));
-                assert_eq!(
-                    decode_text(bytes[..bytes.len() - 1].to_vec()),
-                    Err(NotText::Broken("UTF-16"))
-                );
-            }
+        let marked = format!("\u{feff}{text}");
+        assert_eq!(decode_text(marked.as_bytes()).as_deref(), Ok(text));
+        for order in [u16::to_le_bytes, u16::to_be_bytes] {
+            let bytes: Vec<u8> = marked.encode_utf16().flat_map(order).collect();
+            assert_eq!(decode_text(&bytes).as_deref(), Ok(text));
+            assert_eq!(decode_text(&bytes[..bytes.len() - 1]), Err(NotText { line: 1 }));
+            assert_eq!(decode_text(&bytes[2..]), Err(NotText { line: 1 }));
         }
         for order in [u32::to_le_bytes, u32::to_be_bytes] {
-            let bytes = format!("\u{feff}{text}")
-                .chars()
-                .map(u32::from)
-                .flat_map(order)
-                .collect();
-            assert_eq!(decode_text(bytes).as_deref(), Ok(text));
+            let bytes = Vec::from_iter(marked.chars().map(u32::from).flat_map(order));
+            assert_eq!(decode_text(&bytes), Err(NotText { line: 1 }));
         }
-        assert_eq!(
-            decode_text(b"a\nb\xe9".to_vec()),
-            Err(NotText::Utf8 { line: 2, byte: 0xe9 })
-        );
+        assert_eq!(decode_text(b"a\nb\xe9"), Err(NotText { line: 2 }));
     }
 
     #[test]

@@ -29,16 +29,14 @@ impl Interrupted {
         let is_edited_now = texts
             .last()
             .is_some_and(|last| contents(last) != contents(&current));
-        let stored_edits = texts.len() - 1;
         if !is_edited_now {
             texts.pop();
         }
         let earlier: Option<Vec<Plan>> = texts.iter().map(|it| self.plan_of(project, it, given)).collect();
         let earlier = earlier.unwrap_or_default();
         let plans: Vec<&Plan> = earlier.iter().chain([plan]).collect();
-        let (mut names, mut known) = (StepNames::default(), HashSet::new());
+        let mut names = StepNames::default();
         for (edit, pair) in (1..).zip(plans.windows(2)) {
-            known.extend(names.all(pair[0]));
             let open = self.open_bodies_before(edit);
             let is_unfinished = &|names: &[String]| open.iter().any(|body| lies_in(body, names));
             names = names.after_edit(
@@ -49,12 +47,6 @@ impl Interrupted {
                     is_unfinished,
                 },
             );
-            // Earlier versions named the steps of an edited runbook by their new words alone.
-            let plain = StepNames::default().all(pair[1]);
-            let mut parts = self.past().path_parts();
-            if edit <= stored_edits && parts.any(|part| plain.contains(part) && !known.contains(part)) {
-                names = StepNames::default();
-            }
         }
         if !is_edited_now {
             (names.latest, names.removed, names.redirected) = Default::default();
@@ -142,7 +134,7 @@ impl Interrupted {
         given: &BTreeMap<String, String>,
     ) -> Option<Plan> {
         let choice = InventoryChoice::File(now.inventory_file()?.to_owned());
-        let project = Project::for_run(&choice, self.revision()).ok()?;
+        let project = Project::new(&choice).ok()?;
         let (project, _) = project
             .with_journaled(texts, Path::new(&self.opening().script))
             .ok()?;

@@ -6,7 +6,7 @@ use super::journal_folder::{describe_self, journal_folder, load_account, name_si
 use super::local_files::LocalFiles;
 use super::{JournaledRun, LivenessLock};
 use crate::diagnostic::Problems;
-use crate::inventory::{NodeSet, matches_stored};
+use crate::inventory::NodeSet;
 use crate::journal::{
     Account, BegunAnew, Entry, EventKind, HandedOver, Journal, Marked, Opening, Resumption, RunFailureKind,
     RunHistory, StepResult, TakenBack, UsedSecrets, WHOLE_HOST, ask_for_old_value,
@@ -92,11 +92,7 @@ impl Interrupted {
             interrupted.used_secrets = journal.used_secrets(run)?;
         }
         if let Some(handed) = interrupted.last_export() {
-            let is_from_here = match &handed.side {
-                Some(side) => *side == name_side(&folder)?,
-                // Earlier versions have kept the machine alone.
-                None => !is_imported && handed.host == describe_self().1,
-            };
+            let is_from_here = handed.side == Some(name_side(&folder)?);
             interrupted.given_away = is_from_here.then(|| handed.clone());
         }
         Ok(interrupted)
@@ -162,13 +158,6 @@ impl Interrupted {
         &self.account.opening
     }
 
-    pub(super) fn revision(&self) -> crate::inventory::Revision {
-        crate::journal::revision_of(
-            self.opening(),
-            self.account.entries.iter().map(|(_, entry)| entry),
-        )
-    }
-
     /// A parameter of the opening, with the inventory's secrets in their places.
     pub(crate) fn parameter(&self, index: usize, project: &Project) -> Result<String, ProjectError> {
         let (name, recorded) = &self.opening().given[index];
@@ -204,7 +193,7 @@ impl Interrupted {
 
     /// Whether the run, or a resume of it, had `--become`.
     pub(crate) fn became_root(&self) -> bool {
-        self.inventory.ends_with(super::journaled_run::BECOME_FLAG)
+        self.inventory.ends_with(crate::journal::BECOME_FLAG)
     }
 
     /// What is known of it.
@@ -308,7 +297,7 @@ impl Interrupted {
         };
         let script = PathBuf::from(&opening.script);
         let choice = InventoryChoice::File(file);
-        let mut project = Project::for_run(&choice, self.revision())?;
+        let mut project = Project::new(&choice)?;
         if opening.is_expanded {
             project.texts.resumed.clone_from(&self.texts);
             return project.with_embedded(&self.texts);
@@ -353,7 +342,7 @@ impl Interrupted {
     pub fn changes(&self, project: &Project) -> Changes {
         let mut changes = Changes::default();
         let (version, now) = (&self.opening().version, env!("CARGO_PKG_VERSION"));
-        // Each release resumes the runs of earlier ones; it cannot vouch for those of a later one.
+        // A release cannot vouch for the runs of a later one.
         if !is_same_or_earlier(version, now) {
             changes.told.push_str(&format!(
                 "the run was started with quorate {version}; this is quorate {now}\n"
@@ -384,10 +373,11 @@ impl Interrupted {
                 .told
                 .push_str(&describe_change(name, &text(old), &text(new)));
         }
-        let (inventory, secrets) = (project.describe_inventory(), project.inventory().secrets());
-        if !matches_stored(project.inventory(), &inventory, &self.inventory) {
+        let inventory = project.describe_inventory();
+        if inventory != self.inventory {
             changes.has_inventory = true;
-            // Earlier versions have stored some secrets.
+            // What the inventory calls a secret now may stand in the stored text.
+            let secrets = project.inventory().secrets();
             let stored = secrets.masked(self.inventory.clone());
             let told = describe_change("the inventory", &stored, &secrets.masked(inventory));
             changes.told.push_str(&told);
@@ -405,29 +395,7 @@ impl Interrupted {
     }
 
     /// Takes the run up again: from now on it is alive, and what is written belongs to it.
-    ///
-    /// `to_repeat` lists the blocks that start over because their work was undone.
-    ///
-    /// # Errors
-    ///
-    /// [`ProjectError`] when it is alive already, or the journal cannot be written.
-    pub fn reopen(
-        self,
-        project: &Project,
-        changes: &Changes,
-        to_repeat: &[StepPath],
-    ) -> Result<JournaledRun, ProjectError> {
-        self.reopen_with(
-            project,
-            changes,
-            &Continuation {
-                to_repeat: to_repeat.to_vec(),
-                ..Continuation::default()
-            },
-        )
-    }
-
-    pub(crate) fn reopen_with(
+    pub(crate) fn reopen(
         self,
         project: &Project,
         changes: &Changes,

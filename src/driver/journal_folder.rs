@@ -349,7 +349,7 @@ pub fn import_run(file: &Path) -> Result<String, ProjectError> {
         why: describe_failure(&error),
     })?;
     let (_, text) = crate::project::read::decode_file(file.display().to_string(), bytes)?;
-    let text = crate::diagnostic::text::end_lines_with_feeds(text.trim_start_matches('\u{feff}'));
+    let text = crate::diagnostic::text::end_lines_with_feeds(&text);
     Ok(Journal::open(&journal_folder()?)?.import(&text)?)
 }
 

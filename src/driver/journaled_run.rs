@@ -7,7 +7,7 @@ use super::LivenessLock;
 use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
 use super::local_files::current_folder;
 use crate::inventory::{Inventory, describe_without_secrets, write_kept_inventory};
-use crate::journal::{Journal, JournalError, Opening, RunJournal};
+use crate::journal::{BECOME_FLAG, Journal, JournalError, Opening, RunJournal};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::plan::Plan;
 use crate::project::read::find_runbook;
@@ -15,9 +15,6 @@ use crate::project::{Project, ProjectError};
 use crate::run::RunOptions;
 use crate::transport::QuestionListener;
 use crate::value::Value;
-
-/// Follows the JSON of a stored inventory if the run had `--become`. It is a part of the journal's format.
-pub(super) const BECOME_FLAG: &str = "--become\n";
 
 /// Begins the name of a text that is the value of a parameter.
 pub(super) const PARAMETER_TEXT: &str = "--set ";
@@ -193,7 +190,6 @@ impl Project {
             cluster: self.inventory().name.clone(),
             inventory_file: self.inventory_file().map(absolute).unwrap_or_default(),
             inventory: self.describe_inventory(),
-            has_all_take_outs: true,
             ..Opening::default()
         }
     }

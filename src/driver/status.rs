@@ -35,6 +35,9 @@ pub(crate) struct Status {
     pub problems: Vec<Fault>,
     pub lock: LockStatus,
     pub unfinished: Vec<Notice>,
+    /// Whether `resume` may finish one of them. Only this machine's journal can rule that out.
+    #[serde(skip)]
+    pub offers_resume: bool,
 }
 
 impl Status {
@@ -178,9 +181,13 @@ pub(crate) async fn measure_hosts(plan: &Plan, transport: &SshTransport) -> Resu
         }
         notice
     });
+    let unfinished = Vec::from_iter(unfinished);
+    let is_outdated =
+        |it: &Notice| Interrupted::find(&it.run).is_ok_and(|it| !it.account.is_current_revision());
     let mut status = Status {
         problems,
-        unfinished: unfinished.collect(),
+        offers_resume: !unfinished.iter().all(is_outdated),
+        unfinished,
         lock,
         ..measure(plan, transport, &SystemClock::new()).await
     };
@@ -322,6 +329,7 @@ async fn measure(plan: &Plan, transport: &dyn Transport, clock: &dyn Clock) -> S
             problems: Vec::new(),
             lock: LockStatus::Free,
             unfinished: Vec::new(),
+            offers_resume: false,
         }
     })
     .await

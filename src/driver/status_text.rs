@@ -128,7 +128,10 @@ pub(crate) fn describe_status(status: &Status) -> String {
                 .iter()
                 .map(|it| format!("  {}\n", neutralise_text(&it.describe()))),
         );
-        text.push_str("  to finish one: quorate resume RUN; to give it up: quorate status --forget RUN\n");
+        text.push_str(match status.offers_resume {
+            true => "  to finish one: quorate resume RUN; to give it up: quorate status --forget RUN\n",
+            false => "  to see what is open: quorate show RUN; to give it up: quorate status --forget RUN\n",
+        });
     }
     format!("{text}lock  {}\n", neutralise_text(&lock))
 }

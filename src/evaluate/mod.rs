@@ -26,8 +26,6 @@ mod spared;
 mod text;
 mod text_index;
 
-#[doc(hidden)]
-pub use crate::renamed::evaluate::*;
 pub use context::{Context, ExecutionTarget, Frame, Groups, Scope};
 pub use describe::{describe, describe_nodes, describe_quantifier};
 pub use error::EvaluateError;

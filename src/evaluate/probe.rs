@@ -2,7 +2,6 @@ use std::sync::Arc;
 
 use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
 use crate::shell::{complaint_topic, has_fallback, is_complaint};
@@ -171,8 +170,7 @@ impl Context<'_> {
         for item in items {
             match evaluate(item) {
                 Ok(value) => values.push(value),
-                // An earlier version stopped at the first failure, so its journal may lack the later probes.
-                Err(Stop::Need(asks)) if !self.inventory.installation.predates(Revision::AllTakeOuts) => {
+                Err(Stop::Need(asks)) => {
                     // The other items will wait for the same fact.
                     if needed.ends_with(&asks) {
                         break;

@@ -1,6 +1,5 @@
 //! An inventory as text for people and as JSON for programs.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
 use super::variables::Assigned;
@@ -29,8 +28,6 @@ fn is_suspect(name: &str) -> bool {
 enum Reader {
     Person,
     Journal,
-    /// The comparison with a journal of an earlier version, which stored some secrets. This text is never written.
-    OldJournal,
 }
 
 /// Draws an inventory as text: its groups with their counts, and the variables by value. Secrets appear as `***`.
@@ -43,36 +40,9 @@ pub(crate) fn describe_without_secrets(inventory: &Inventory) -> String {
     describe(inventory, Reader::Journal)
 }
 
-/// Whether a journal's description is still true. `described` starts with [`describe_without_secrets`].
-pub(crate) fn matches_stored(inventory: &Inventory, described: &str, stored: &str) -> bool {
-    if described == stored {
-        return true;
-    }
-    let rest = described.strip_prefix(&describe_without_secrets(inventory));
-    let old = describe(inventory, Reader::OldJournal) + rest.unwrap_or_default();
-    // Still earlier versions also stored the further lines of a long secret.
-    let assigned = inventory.layers.layers.iter().flat_map(|layer| &layer.values);
-    let of_nodes = assigned.filter_map(|(name, value)| match value {
-        Assigned::Text(text) => Some((name, text)),
-        _ => None,
-    });
-    let long = of_nodes.chain(&inventory.variables);
-    let long = long.filter(|(name, text)| text.contains('\n') && is_suspect(name));
-    let has_line = |text: &str| {
-        let mut further = text.lines().skip(1).filter(|line| !line.trim().is_empty());
-        further.any(|line| stored.contains(line))
-    };
-    let is_stored = long.into_iter().any(|(_, text)| has_line(text));
-    let (mut lines, mut stored_lines) = (old.lines(), stored.lines());
-    old == stored || (is_stored && lines.all(|line| line == HIDDEN || stored_lines.any(|it| it == line)))
-}
-
 fn describe(inventory: &Inventory, reader: Reader) -> String {
     let hides = |name: &str| reader != Reader::Person && is_suspect(name);
-    let shown = |name: &str, text| match reader {
-        Reader::OldJournal => Cow::Borrowed(text),
-        _ => inventory.secrets().shown(name, text),
-    };
+    let shown = |name: &str, text| inventory.secrets().shown(name, text);
     let mut lines = vec![format!("cluster {}", inventory.name)];
     if let Some(system) = &inventory.system {
         lines.push(format!("system {system}"));
@@ -94,7 +64,7 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
         let line = format!("  {name:width$}  {:>3}  {nodes}", nodes.len());
         lines.push(line.trim_end().to_owned());
     }
-    let mut holders = Holders::of(inventory, reader != Reader::OldJournal);
+    let mut holders = Holders::of(inventory);
     for name in inventory.variable_names() {
         lines.push(format!("{name} of a node"));
         let values = holders.values(name).into_iter();
@@ -102,12 +72,11 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
         // The order must not tell anything about the secrets, nor change with them.
         values.sort();
         let widths = values.iter().map(|(text, _)| text.len());
-        let widths = widths.filter(|width| reader == Reader::OldJournal || *width <= WIDEST_COLUMN);
+        let widths = widths.filter(|width| *width <= WIDEST_COLUMN);
         let width = widths.max().unwrap_or(0);
         let counts: Vec<usize> = values.iter().map(|(_, share)| holders.count(share)).collect();
         let total = inventory.nodes.len();
-        let has_rest =
-            reader != Reader::OldJournal && counts.len() > 1 && counts.iter().sum::<usize>() == total;
+        let has_rest = counts.len() > 1 && counts.iter().sum::<usize>() == total;
         for (row, (text, share)) in values.into_iter().enumerate() {
             lines.push(match text.split_once(" = ") {
                 _ if hides(name) => HIDDEN.to_owned(),
@@ -122,11 +91,7 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
             });
         }
     }
-    let installation = inventory.installation.describe();
-    let installation = match reader {
-        Reader::OldJournal => installation,
-        _ => inventory.secrets().masked(installation),
-    };
+    let installation = inventory.secrets().masked(inventory.installation.describe());
     lines.join("\n") + "\n" + &installation
 }
 
@@ -144,11 +109,10 @@ struct Holders<'i> {
     /// For a list of setters, the nodes on which each of them wins.
     splits: Vec<BTreeMap<usize, Vec<u32>>>,
     written: HashMap<Share, String>,
-    shortens: bool,
 }
 
 impl<'i> Holders<'i> {
-    fn of(inventory: &'i Inventory, shortens: bool) -> Holders<'i> {
+    fn of(inventory: &'i Inventory) -> Holders<'i> {
         let layers = &inventory.layers;
         let mut setters: HashMap<&str, Vec<usize>> = HashMap::new();
         for (number, layer) in layers.layers.iter().enumerate() {
@@ -169,7 +133,6 @@ impl<'i> Holders<'i> {
             known_splits: HashMap::new(),
             splits: Vec::new(),
             written: HashMap::new(),
-            shortens,
         }
     }
 
@@ -209,7 +172,7 @@ impl<'i> Holders<'i> {
             .map(|at| self.inventory.nodes[*at as usize].name.clone())
             .collect();
         let written = format!("{:>3}  {nodes}", nodes.len());
-        let again = match self.shortens && written.len() > LONGEST_REPEATED {
+        let again = match written.len() > LONGEST_REPEATED {
             true => format!("{:>3}  as in row {} of {name}", nodes.len(), row + 1),
             false => written.clone(),
         };

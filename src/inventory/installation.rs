@@ -10,20 +10,6 @@ use super::{DeclaredService, NodeName, NodeSet};
 /// The setting of every system that gives a node another name.
 pub(crate) const MEMBER_NAME: &str = "member-name";
 
-/// The changes of behaviour that a replay must not apply to an earlier run, the oldest first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(crate) enum Revision {
-    /// Releases up to 0.3.
-    First,
-    /// 0.4: a host is taken out however its system was named, and compared after the work.
-    AllTakeOuts,
-    /// A held token excuses no check, `leaves` passes the gate, `a minority` counts members, and a comparison excuses less.
-    OneWayBack,
-    /// Unknown commands are watched on every systemd host, groups are paced, and any plain reboot is awaited.
-    #[default]
-    WatchedHosts,
-}
-
 /// What an inventory says about its installation.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Installation {
@@ -39,8 +25,6 @@ pub(crate) struct Installation {
     pub has_become_flag: bool,
     /// Whether modules are loaded because of the names of groups.
     pub has_suggested_systems: bool,
-    /// That of the run which is being resumed. Its plan must keep the steps that its journal has.
-    pub revision: Revision,
     /// `--override hidden_status`: as in a shell, a pipeline has the status of its last part.
     pub has_plain_pipes: bool,
     /// Patterns for what the comparison of a host leaves out. Like `reboot_limit`, they may change before a resume.
@@ -149,8 +133,7 @@ impl Installation {
         })
     }
 
-    /// Its lines in the description of an inventory. Journals compare that description, so what earlier versions
-    /// could read adds nothing.
+    /// Its lines in the description of an inventory. A resume compares them with those of its journal.
     pub fn describe(&self) -> String {
         let mut text = String::new();
         if !self.root.is_empty() {
@@ -171,10 +154,5 @@ impl Installation {
             let _ = writeln!(text, "{service}");
         }
         text
-    }
-
-    /// Whether the run that is being resumed began before this change.
-    pub fn predates(&self, revision: Revision) -> bool {
-        self.revision < revision
     }
 }

@@ -25,12 +25,11 @@ pub(crate) use absence::{
 pub(crate) use cluster::OUTSIDE_LIMIT;
 pub use cluster::{ALL_NODES, Inventory, SshSettings};
 pub(crate) use declared::{DeclaredService, HOST_MARK, read_declared_command};
+pub(crate) use describe::describe_without_secrets;
 pub use describe::{describe_inventory, write_inventory, write_kept_inventory};
-pub(crate) use describe::{describe_without_secrets, matches_stored};
 pub use error::InventoryError;
 pub(crate) use installation::{
-    GivenSetting, Installation, MEMBER_NAME, NodeSecret, Revision, SecretSource, SettingValue,
-    secret_variable,
+    GivenSetting, Installation, MEMBER_NAME, NodeSecret, SecretSource, SettingValue, secret_variable,
 };
 pub use lock::{LOCK_GROUP, LockSettings};
 pub(crate) use misplaced::misplaced_systems;

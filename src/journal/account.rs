@@ -1,3 +1,4 @@
+use super::local_files::is_current_revision;
 use super::{Entry, EventKind, OpenAct, Opening, RunFailureKind, RunHistory};
 
 /// The exit code of a run that a person will go on with later.
@@ -94,6 +95,16 @@ impl Account {
 
     /// Whether `quorate resume` can go on with it.
     pub fn is_resumable(&self) -> bool {
+        self.is_unfinished() && self.is_current_revision()
+    }
+
+    /// Whether this version of quorate can replay it.
+    pub(crate) fn is_current_revision(&self) -> bool {
+        is_current_revision(&self.opening, self.entries.iter().map(|(_, entry)| entry))
+    }
+
+    /// Whether it has stopped with work left to do.
+    pub(crate) fn is_unfinished(&self) -> bool {
         let is_open = match self.state {
             RunState::Alive => false,
             RunState::BrokenOff => true,

@@ -28,8 +28,6 @@ pub(crate) struct Aftermath {
     pub overridden: Vec<StepPath>,
     /// The `on` statements, and their bodies on nodes, whose start is recorded.
     pub begun: HashSet<StepPath>,
-    /// The steps that have caught a failure.
-    pub caught: HashSet<StepPath>,
     /// Steps that start again because an `undo` or `finally` has reverted them.
     pub begun_anew: HashSet<StepPath>,
     pub attempts: Attempts,
@@ -71,7 +69,6 @@ impl Aftermath {
             (EventKind::Overridden { place, .. }, _) if StepPath::is_repair(place.path.as_str()) => {
                 self.overridden.push(place.path.parent())
             }
-            (EventKind::Caught { place, .. }, _) => _ = self.caught.insert(place.path.clone()),
             (EventKind::NodesChosen { place, .. }, _) => _ = self.begun.insert(place.path.clone()),
             (EventKind::NodeStarted { path, .. }, _) => _ = self.begun.insert(path.clone()),
             _ => {}

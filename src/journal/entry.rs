@@ -47,6 +47,9 @@ impl Entry {
     }
 }
 
+/// Follows the JSON of a stored inventory if the run had `--become`. It is a part of the journal's format.
+pub(crate) const BECOME_FLAG: &str = "--become\n";
+
 /// What a run will do, for whom, and with what.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -98,7 +101,7 @@ pub struct Opening {
     /// `--reason`: why the cluster is worked on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// Whether its plan has take-outs however a system was named. Runs of 0.3 and earlier lack it.
+    /// Set by 0.4 and 0.5. Nothing reads it, but an export must keep it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_all_take_outs: bool,
     /// Whether an expanded script has started it. Its `texts` then count, whatever the files say.

@@ -9,24 +9,28 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use super::{Entry, Opening, Replied, Reply, fingerprint};
-use crate::inventory::Revision;
 use crate::transport::{StepPath, in_home};
 
 const FOLDER: &str = "working folder";
 const FILE: &str = "local file";
 const REVISION: &str = "revision";
 
-/// `Opening` is a released type with public fields, so the revision is an entry of its own.
+/// Which runs can be replayed. Raise it when the stored runs of the last release no longer resume as they are.
+const CURRENT_REVISION: &str = "4";
+
 pub(crate) fn revision_entry() -> Entry {
-    write(0, &StepPath::default(), REVISION, [REVISION, "4"])
+    write(0, &StepPath::default(), REVISION, [REVISION, CURRENT_REVISION])
 }
 
-pub(crate) fn revision_of<'e>(opening: &Opening, mut entries: impl Iterator<Item = &'e Entry>) -> Revision {
+/// Whether this version takes the same steps as the one that began a run, so that it can replay its journal.
+pub(super) fn is_current_revision<'e>(
+    opening: &Opening,
+    mut entries: impl Iterator<Item = &'e Entry>,
+) -> bool {
     match entries.find_map(|it| read(it, REVISION)) {
-        Some((_, [_, "3"])) => Revision::OneWayBack,
-        Some(_) => Revision::WatchedHosts,
-        None if opening.has_all_take_outs => Revision::AllTakeOuts,
-        None => Revision::First,
+        Some((_, [_, revision])) => revision == CURRENT_REVISION,
+        // A run may be killed before it has written its revision.
+        None => opening.version == env!("CARGO_PKG_VERSION"),
     }
 }
 

@@ -103,7 +103,7 @@ impl CaughtBy {
         CaughtBy::Statement(format!("{}, which itself failed", kind.word()))
     }
 
-    /// What became of the failure, for people. Journals and JSON keep the released words.
+    /// What became of the failure, for people. Journals and JSON keep their stored words.
     pub(crate) fn describe(&self) -> String {
         let cleanups = [DebtKind::Undo, DebtKind::Finally];
         if let Some(kind) = cleanups

@@ -16,7 +16,6 @@ mod error;
 mod event;
 mod exchange;
 mod failure;
-mod former_print;
 mod gaps;
 mod guard_values;
 mod hash;
@@ -50,12 +49,11 @@ mod used_secrets;
 mod verify;
 mod written;
 
-#[doc(hidden)]
-pub use crate::renamed::journal::*;
 pub use account::{Account, RunState};
 pub(crate) use aftermath::WHOLE_HOST;
 pub(crate) use archive::archive_folder;
 pub use debt::{Debt, DebtKind, OwedCommand, WrittenDebt};
+pub(crate) use entry::BECOME_FLAG;
 pub use entry::{
     Answered, BegunAnew, Entry, HandedOver, Marked, Opening, Replied, Reply, Resumption, Sent, Settled,
 };
@@ -70,7 +68,7 @@ pub use journal_store::{JournalStore, MemoryPages};
 pub use journaling_recorder::JournalingRecorder;
 pub(crate) use kept_file::before_cut;
 pub use kept_file::output_folder_of;
-pub(crate) use local_files::{LocalFile, WorkingFolder, revision_entry, revision_of, stamp_of};
+pub(crate) use local_files::{LocalFile, WorkingFolder, revision_entry, stamp_of};
 pub use manner::{CaughtBy, FanOut};
 pub(crate) use masking::ask_for_old_value;
 pub use open_acts::OpenAct;

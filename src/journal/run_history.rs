@@ -90,21 +90,6 @@ impl RunHistory {
         self.rows.iter().any(|row| row.order == order)
     }
 
-    /// Whether a step has sent this command.
-    pub(crate) fn has_sent(&self, path: &StepPath, command: &str) -> bool {
-        self.rows().iter().any(|row| {
-            row.path == *path && (row.words() == command || self.has_shape_of(row, command, false))
-        })
-    }
-
-    /// Whether a step sent its change without the checks at `checks`, as earlier versions did. A replay must skip them, too.
-    pub(crate) fn acted_without(&self, step: &StepPath, checks: &StepPath) -> bool {
-        let acts = |row: &Arc<Row>| {
-            row.path.is_in(step) && matches!(&row.what, What::Command(command) if command.acts)
-        };
-        self.rows.iter().any(acts) && !self.rows.iter().any(|row| row.path.is_in(checks))
-    }
-
     /// Reads what is known from the entries of a run.
     pub fn read<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> RunHistory {
         RunHistory::read_masked(entries, HashMap::default())
@@ -423,7 +408,7 @@ impl RunHistory {
 
     fn take_settled(&mut self, settled: &Settled) {
         let path = StepPath::read(&settled.path);
-        // An earlier version may have written the command with a secret that is masked here.
+        // The command may have been written before a part of it counted as a secret.
         let start = settled.command.split_once(MASK).map(|(start, _)| start);
         let is_same = |row: &Row, sent: &str| {
             // A secret may have changed between the two entries.
@@ -432,7 +417,7 @@ impl RunHistory {
                 .get(&row.order)
                 .and_then(|it| it.shape.as_deref())
                 .unwrap_or(sent);
-            super::former_print::is_former_print(sent, &settled.command)
+            sent == settled.command
                 || (shape.contains(MASK) && fits(shape, &settled.command))
                 || (!sent.contains(MASK) && start.is_some_and(|it| sent.starts_with(it)))
         };

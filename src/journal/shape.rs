@@ -1,7 +1,6 @@
-//! Recognises a recorded command whose secrets, or the prints of whose values, are no longer the same.
+//! Recognises a recorded command whose secrets are no longer the same.
 
 use super::RunHistory;
-use super::former_print::{has_former_print, is_former_print};
 use super::masking::{LostOutput, fits};
 use super::row::{OperationKey, Row, What};
 use crate::inventory::MASK;
@@ -31,7 +30,7 @@ impl RunHistory {
         self.masked.get(&row.order)?.shape.as_deref()
     }
 
-    /// Whether a row is this command with other secrets, or as an earlier release sent it. A probe whose secret is
+    /// Whether a row is this command with other secrets, or another reading of the host. A probe whose secret is
     /// still known must match exactly.
     pub(super) fn has_shape_of(&self, row: &Row, words: &str, acts: bool) -> bool {
         if !matches!(&row.what, What::Command(command) if command.acts == acts) {
@@ -42,21 +41,9 @@ impl RunHistory {
             .get(&row.order)
             .is_some_and(|it| acts || it.is_command_lost);
         (may_differ && self.shape(row).is_some_and(|shape| fits(shape, words)))
-            || is_former_print(row.words(), words)
             || [row.words(), words]
                 .iter()
                 .all(|it| it.starts_with(crate::library::READS_HOST))
-    }
-
-    /// The name under which an earlier release has recorded this turn of a loop, if that is another.
-    pub(crate) fn former_turn(&self, around: &StepPath, turn: &str) -> Option<String> {
-        if !has_former_print(turn) || self.has_reached(&around.child(turn)) {
-            return None;
-        }
-        let depth = around.parts().count();
-        let inside = self.rows().iter().filter(|row| row.path.is_in(around));
-        let mut names = inside.filter_map(|row| row.path.parts().nth(depth));
-        names.find(|name| is_former_print(name, turn)).map(str::to_owned)
     }
 
     /// Whether a change that matches no row may be the one of this row all the same.

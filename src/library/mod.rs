@@ -34,8 +34,6 @@ use crate::value::{Type, Value};
 
 pub(crate) use list::PICKING_KEYS;
 
-#[doc(hidden)]
-pub use crate::renamed::library::*;
 pub use contents::{ModuleEntry, list_module};
 pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
 pub(crate) use declared::{
@@ -53,8 +51,8 @@ pub use lock::{LOCK_MARK, LOCK_PROGRAM, lock_file};
 pub(crate) use observer::{OBSERVER_MARK, Observation, observe, observe_host, observer_word};
 pub use pattern::read_regex;
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
-pub(crate) use stdlib::{RELEASES, is_private_name, modules_declaring, release_of_name};
-pub use stdlib::{is_later_module, is_later_name, stdlib, stdlib_names};
+pub(crate) use stdlib::{is_private_name, modules_declaring};
+pub use stdlib::{stdlib, stdlib_names};
 pub(crate) use unit::{SERVER_UNIT_PROGRAM, SURVEY_PROGRAM, UNIT_PROGRAM, UnitState};
 
 /// A step of a pipeline: one row of [`FILTERS`].

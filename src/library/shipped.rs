@@ -41,16 +41,16 @@ pub const RUNBOOKS: &[Shipped] = shipped!("scripts", ".runbook",
 pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "alertmanager" "base" "ceph" "elasticsearch" "etcd" "files"
     "galera" "haproxy" "kafka" "kubernetes"
     "packages" + shell_constants!(
-        "prelude" = "prelude";
-        "plans" = "plans" "apt" "dnf" "yum" "zypper";
-        "look" = "look";
-        "install" = "install";
-        "changes" = "changes";
-        "downgrade" = "downgrade";
-        "ask-reboot" = "reboot";
-        "ask-outdated" = "outdated";
-        "detach" = "detach";
-        "await" = "await";
+        "_prelude-program" = "prelude";
+        "_plans-program" = "plans" "apt" "dnf" "yum" "zypper";
+        "_look-program" = "look";
+        "_install-program" = "install";
+        "_changes-program" = "changes";
+        "_downgrade-program" = "downgrade";
+        "_ask-reboot-program" = "reboot";
+        "_ask-outdated-program" = "outdated";
+        "_detach-program" = "detach";
+        "_await-program" = "await";
     );
     "patroni" "pstorage" "rabbitmq" "redis" "systemd" "zookeeper");
 

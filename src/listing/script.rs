@@ -178,7 +178,7 @@ fn read_data(data: &str) -> Result<Script, ScriptError> {
 
 /// Ticket systems and editors change the ends of lines and files. That is no edit.
 fn normalise(text: &str) -> String {
-    let lines = text.trim_start_matches('\u{feff}').trim_end().lines();
+    let lines = text.trim_end().lines();
     Vec::from_iter(lines.map(str::trim_end)).join("\n")
 }
 

@@ -39,7 +39,7 @@ impl EtcdSeat {
             .build();
         let login = settings.login.as_ref().map(|(user, file)| {
             let bytes = fs::read(file).map_err(|error| format!("`{file}` cannot be read: {error}"))?;
-            let password = decode_text(bytes).map_err(|_| format!("`{file}` is not a text file"))?;
+            let password = decode_text(&bytes).map_err(|_| format!("`{file}` is not a text file"))?;
             Ok::<_, String>((user.clone(), Secret::new(password.trim_end_matches(['\r', '\n']))))
         });
         let key = format!("{}{cluster}", settings.prefix);

@@ -9,7 +9,7 @@ use super::{Plan, leaving_verbs, steps_within};
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS};
 use crate::check::{Effect, Program, ServiceDefinition, VerbDefinition};
 use crate::evaluate::describe;
-use crate::inventory::{NodeSet, Revision};
+use crate::inventory::NodeSet;
 use crate::syntax::{Arguments, CommandCall, NodeExpression, ServiceAction};
 
 impl Builder<'_> {
@@ -18,7 +18,7 @@ impl Builder<'_> {
         let program = self.program;
         let mut verbs = program.all_verbs();
         verbs.retain(|it| program.is_check_verb(it, ON_CHANGING_BLOCK));
-        if self.taken_out.is_off || self.inventory.installation.predates(Revision::WatchedHosts) {
+        if self.taken_out.is_off {
             return Vec::new();
         }
         let changes = |step: &Step| match &step.kind {

@@ -55,13 +55,6 @@ impl StepNames {
         self.added.contains(&step.id)
     }
 
-    /// The names of all steps.
-    pub fn all(&self, plan: &Plan) -> HashSet<String> {
-        let inner = steps_within(&plan.steps).flat_map(|step| step.kind.bodies());
-        let blocks = inner.chain([&plan.steps[..]]);
-        blocks.flat_map(|block| self.of_block(block)).collect()
-    }
-
     /// A take-out is named after the hosts that need it, and a changed inventory has others. It keeps the name that
     /// `journaled` finds around its verb.
     pub fn keep_take_outs(&mut self, plan: &Plan, journaled: impl Fn(&str) -> Option<String>) {

@@ -16,7 +16,6 @@ use crate::check::{Effect, ServiceDefinition, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::{describe, describe_nodes};
 use crate::inventory::NodeSet;
-use crate::inventory::Revision;
 use crate::syntax::{
     Arguments, CommandCall, CompareOperator, Expression, ServiceAction, Statement, Variable, VerbCall,
 };
@@ -139,9 +138,7 @@ impl Builder<'_> {
             };
             rest.iter().any(|it| match &it.node {
                 Statement::Finally(body) => body.iter().any(starts) && !has_own_steps(word),
-                Statement::Reboot(arguments) => {
-                    !self.lacks_take_outs() && arguments.take_out() != Some(false)
-                }
+                Statement::Reboot(arguments) => arguments.take_out() != Some(false),
                 _ => starts(it),
             })
         };
@@ -169,13 +166,7 @@ impl Builder<'_> {
     /// Inside a take-out, a cleanup runs while its host is still out. Those of standard modules restore a state.
     pub fn may_take_out_in_cleanup(&self, body: &[Spanned<Statement>]) -> bool {
         let is_own = |it: &Spanned<Statement>| !self.program.origin(it.span).is_standard();
-        self.taken_out.called.is_empty()
-            && body.first().is_some_and(is_own)
-            && !self.inventory.installation.predates(Revision::WatchedHosts)
-    }
-
-    fn lacks_take_outs(&self) -> bool {
-        self.inventory.installation.predates(Revision::AllTakeOuts)
+        self.taken_out.called.is_empty() && body.first().is_some_and(is_own)
     }
 
     fn service_by_key(&self, key: &str) -> Option<&Arc<ServiceDefinition>> {
@@ -198,7 +189,7 @@ impl Builder<'_> {
                     })
                     .collect()
             }
-            Statement::Command(call) if !self.lacks_take_outs() => {
+            Statement::Command(call) => {
                 let impact = self.program.impact_of(call, self.arguments);
                 if impact.is_empty() {
                     return Vec::new();
@@ -321,10 +312,13 @@ impl Builder<'_> {
         if impact.is_empty() || !call.wants_take_out() {
             return None;
         }
-        let is_whole_host = impact.reboots && !self.lacks_take_outs();
-        let comes_back = |service: &&Arc<ServiceDefinition>| match impact.written_effect(service) {
-            effect if self.lacks_take_outs() => effect == Some(Effect::Interrupt) && service.budget.is_some(),
-            effect => is_whole_host || matches!(effect, Some(Effect::Interrupt | Effect::Restart)),
+        let is_whole_host = impact.reboots;
+        let comes_back = |service: &&Arc<ServiceDefinition>| {
+            is_whole_host
+                || matches!(
+                    impact.written_effect(service),
+                    Some(Effect::Interrupt | Effect::Restart)
+                )
         };
         let services = Vec::from_iter(
             self.program
@@ -359,15 +353,8 @@ impl Builder<'_> {
         let (program, inventory) = (self.program, self.inventory);
         let mut is_due = |module: &str, name: &str| {
             let key = format!("{module}.{name}");
-            // A module that a group's name has suggested is a guess, and must not change anything. Up to 0.3 a standard
-            // module also stayed out unless `[systems]` listed it.
-            let stays_out = match inventory.installation.predates(Revision::AllTakeOuts) {
-                true => {
-                    program.loads_standard(module) && !inventory.installation.systems.contains_key(module)
-                }
-                false => program.suggested.contains(module),
-            };
-            let takes_part = leaving.is_requested || !stays_out;
+            // A module that a group's name has suggested is a guess, and must not change anything.
+            let takes_part = leaving.is_requested || !program.suggested.contains(module);
             let is_due = takes_part && !called.contains(&key);
             called.extend(is_due.then_some(key));
             is_due
@@ -436,10 +423,7 @@ impl Builder<'_> {
                     || program.service_verb(it, ON_LEAVE).is_some())
         });
         lost.extend(early.chain(&leaving.unnamed).cloned());
-        lost.retain(|it| {
-            it.budget.is_some()
-                || (it.is_guarded() && !inventory.installation.predates(Revision::AllTakeOuts))
-        });
+        lost.retain(|it| it.budget.is_some() || it.is_guarded());
         lost.sort_by_key(|it| service_key(it));
         lost.dedup_by_key(|it| service_key(it));
         let keeper = |left: &HostVerb| {

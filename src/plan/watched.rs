@@ -7,7 +7,7 @@ use super::{Plan, PlanError};
 use crate::check::conventions::{ON_FIRST_RETURN, ON_LEAVE_POOLS};
 use crate::check::{Disruption, Program};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::{Inventory, NodeSet, Revision};
+use crate::inventory::{Inventory, NodeSet};
 use crate::syntax::{CommandCall, Expression, Literal, Mode, OnOption};
 use crate::value::Value;
 
@@ -53,9 +53,6 @@ fn watched_commands<'s>(
 }
 
 pub(super) fn watched_groups<'i>(program: &Program, inventory: &'i Inventory) -> Vec<&'i NodeSet> {
-    if inventory.installation.predates(Revision::WatchedHosts) {
-        return Vec::new();
-    }
     let services = program.all_services().into_iter();
     let watched = services.filter(|it| program.watches_hosts_of(it));
     watched.filter_map(|it| inventory.group(&it.group)).collect()
@@ -73,7 +70,7 @@ impl OnStep {
     pub(crate) fn paced_hosts(&self, plan: &Plan, at: Span) -> NodeSet {
         let program = &plan.program;
         let is_concurrent = matches!(self.mode, Mode::InParallel | Mode::InBatches(_));
-        if !is_concurrent || plan.inventory.installation.predates(Revision::WatchedHosts) {
+        if !is_concurrent {
             return NodeSet::default();
         }
         let given = host_steps(&self.body)

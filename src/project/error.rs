@@ -61,11 +61,11 @@ pub enum ProjectError {
     },
 
     /// It is no UTF-8.
-    #[error("`{path}` is not UTF-8 text: line {line} contains the byte 0x{byte:02x}")]
+    #[error("`{path}` is not UTF-8 text: line {line} has bytes of another encoding")]
     #[diagnostic(
         code(project::not_utf8),
         help(
-            "quorate reads UTF-8 and UTF-16; convert a Windows-1252 file with: iconv -f cp1252 -t utf-8 FILE"
+            "quorate reads UTF-8, and UTF-16 with a byte order mark; convert another file, such as one in Windows-1252, with: iconv -f cp1252 -t utf-8 FILE"
         )
     )]
     NotUtf8 {
@@ -73,8 +73,6 @@ pub enum ProjectError {
         path: String,
         /// From 1.
         line: usize,
-        /// The first byte that is none.
-        byte: u8,
     },
 
     /// It is larger than any script.

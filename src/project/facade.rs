@@ -11,7 +11,6 @@ use super::unguarded::warn_of_misplaced_systems;
 use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
-use crate::inventory::Revision;
 use crate::inventory::{Inventory, NodeSet};
 use crate::journal::RunFailure;
 use crate::library::is_in_works;
@@ -99,13 +98,6 @@ impl Project {
         choice: &InventoryChoice,
     ) -> Result<(Project, Problems), ProjectError> {
         Project::new(choice)?.with_journaled(texts, path)
-    }
-
-    /// A project without a script, to resume a run.
-    pub(crate) fn for_run(choice: &InventoryChoice, revision: Revision) -> Result<Project, ProjectError> {
-        let mut project = Project::new(choice)?;
-        Arc::make_mut(&mut project.inventory).installation.revision = revision;
-        Ok(project)
     }
 
     pub(crate) fn with_journaled(

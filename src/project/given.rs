@@ -38,9 +38,6 @@ impl ValueFiles {
         }
         let literal = format!("--set-literal {}", quote(&format!("{name}={typed}")));
         match self.read(file) {
-            Ok(text) if text.contains('\0') && *kind != Type::Secret => Err(ProjectError::Given(format!(
-                "--set {name}: `{file}` contains a NUL byte, which is not allowed in a value"
-            ))),
             Ok(text) => {
                 // A failed export leaves an empty file, and a run with it would do nothing and succeed.
                 let (value, empty) = (value_in(&text, kind), format!("--set {name}: `{file}` is empty"));
@@ -59,7 +56,7 @@ impl ValueFiles {
             Err(ProjectError::NoFile { .. } | ProjectError::IsFolder { .. }) => {
                 let or_group = if *kind == Type::Nodes { " or group" } else { "" };
                 let missing = format!("--set {name}: there is no file{or_group} `{file}`");
-                // `@daily`, `@8.8.8.8` and `@scope/pkg` are values of their own, and released versions took them so.
+                // `@daily`, `@8.8.8.8` and `@scope/pkg` are values of their own.
                 if looks_like_file(file) || *kind == Type::Nodes {
                     return Err(ProjectError::Given(format!(
                         "{missing}; to pass it literally, write {literal}"
@@ -105,7 +102,6 @@ fn looks_like_file(name: &str) -> bool {
 
 /// The text of a file as `--set` takes a value of a type.
 fn value_in(text: &str, kind: &Type) -> String {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let lines = || end_lines_with_feeds(text).replace("\r\n", "\n");
     match kind {
         // Several lines are a file, such as a key, which its program cannot read without the last line end.

@@ -9,7 +9,7 @@ use super::standard::StandardModule;
 use crate::check::{Module, Use, UseError, find_uses, is_setting_statement};
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, nearest};
 use crate::inventory::DeclaredService;
-use crate::library::{declared_heading, is_later_module, stdlib, stdlib_names, write_declared_module};
+use crate::library::{declared_heading, stdlib, stdlib_names, write_declared_module};
 use crate::messages;
 use crate::syntax::{
     Declaration, KnownStatements, Script, Statement, is_page, parse_page, parse_script, parse_script_again,
@@ -100,7 +100,7 @@ pub(crate) fn load_script(
         let is_implied = implied
             .iter()
             .any(|implied| implied.name() == name && !matches!(implied, Implied::Suggested(_)));
-        stdlib(name).is_some_and(|known| is_implied || known == text || !is_later_module(name))
+        stdlib(name).is_some_and(|known| is_implied || known == text)
     });
     // The script's own lines come first: they may say which groups are meant.
     loader.follow_uses(&script, folder);
@@ -293,20 +293,16 @@ impl Loader<'_> {
         Key::Standard(name.clone())
     }
 
-    /// Whether `use NAME` means a file of the user's.
-    ///
-    /// The standard modules of the first release always win. One that came later gives way to a file that says that it
-    /// is the module: the file may be older.
+    /// Whether `use NAME` means a file of the user's. It replaces a standard module only if it says `module NAME`.
     fn is_own_module(&self, name: &str, beside: &Path, written: &str) -> bool {
         if stdlib(name).is_none() {
             return beside.is_file() || self.find_kept(written).is_some();
         }
-        if !is_later_module(name) || beside.parent() == Some(Path::new(STANDARD)) {
+        if beside.parent() == Some(Path::new(STANDARD)) {
             return false;
         }
         let text = read_text(beside).ok().or_else(|| self.find_kept(written));
-        let script = text.map(|(_, text)| parse_script(&text, 0, &mut Problems::new()));
-        script.is_some_and(|script| declared_module(&script).as_deref() == Some(name))
+        text.is_some_and(|(_, text)| declares_module(&text, name))
     }
 
     /// The module has the name of its service, unless another module or the `script` has that.
@@ -477,6 +473,10 @@ fn is_of_module(statement: &Spanned<Statement>) -> bool {
         Statement::Let { .. } => true,
         _ => false,
     }
+}
+
+pub(super) fn declares_module(text: &str, name: &str) -> bool {
+    declared_module(&parse_script(text, 0, &mut Problems::new())).as_deref() == Some(name)
 }
 
 fn declared_module(script: &Script) -> Option<String> {

@@ -23,8 +23,6 @@ mod systems;
 mod tests;
 pub(crate) mod unguarded;
 
-#[doc(hidden)]
-pub use crate::renamed::project::*;
 pub use crate::syntax::{KEYWORDS, is_word};
 pub use editing::write_module;
 pub use error::ProjectError;

@@ -29,8 +29,8 @@ const RUN_FINDINGS: &[&str] = &[
     "goes_round_verb",
 ];
 
-/// Findings that some runbooks no longer get. A command line that overrides one still works.
-const FORMER_FINDINGS: &[&str] = &[
+/// Findings that depend on the inventory or on parameters, so that the same command line gets them only sometimes.
+const OCCASIONAL_FINDINGS: &[&str] = &[
     "check::acts_while_looking",
     "check::goes_round_roles",
     "check::goes_round_service",
@@ -125,7 +125,7 @@ pub fn check_overrides(
     for known in overrides {
         let is_known = dropped.iter().any(|finding| is_code(&known.name, &finding.code))
             || RUN_FINDINGS.contains(&known.name.as_str())
-            || FORMER_FINDINGS.iter().any(|code| is_code(&known.name, code))
+            || OCCASIONAL_FINDINGS.iter().any(|code| is_code(&known.name, code))
             || guards.iter().any(|guard| guard.name == known.name)
             || budgets.contains(&known.name);
         if is_known {

@@ -67,13 +67,9 @@ pub(super) fn read_unchanged(path: &Path) -> Result<(String, String), ProjectErr
 
 /// The text in the bytes of a file, with the file's name.
 pub(crate) fn decode_file(path: String, bytes: Vec<u8>) -> Result<(String, String), ProjectError> {
-    match decode_text(bytes) {
+    match decode_text(&bytes) {
         Ok(text) => Ok((path, text)),
-        Err(NotText::Utf8 { line, byte }) => Err(ProjectError::NotUtf8 { path, line, byte }),
-        Err(NotText::Broken(encoding)) => Err(ProjectError::NotRead {
-            path,
-            why: format!("the file looks like {encoding}, but is truncated or mixes encodings"),
-        }),
+        Err(NotText { line }) => Err(ProjectError::NotUtf8 { path, line }),
     }
 }
 

@@ -60,13 +60,9 @@ impl Surroundings for Machine {
             Err(ProjectError::NoFile { help, .. }) => {
                 Err(not_read(path, "there is no such file".to_owned(), help))
             }
-            Err(ProjectError::NotUtf8 { line, byte, .. }) => {
-                let why = format!("line {line} contains the byte 0x{byte:02x}, which is not UTF-8");
-                Err(not_read(
-                    path,
-                    why,
-                    Some("save the file as UTF-8 or UTF-16".to_owned()),
-                ))
+            Err(ProjectError::NotUtf8 { line, .. }) => {
+                let why = format!("line {line} is not UTF-8");
+                Err(not_read(path, why, Some("save the file as UTF-8".to_owned())))
             }
             Err(other) => Err(not_read(path, other.to_string(), None)),
         }

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use super::load::Implied;
-use super::read::in_any_case;
+use super::load::{Implied, declares_module};
+use super::read::{in_any_case, read_text};
 use super::{Project, ProjectError};
 use crate::diagnostic::nearest;
 use crate::inventory::DeclaredService;
-use crate::library::{is_later_module, stdlib, stdlib_names};
+use crate::library::{stdlib, stdlib_names};
 use crate::messages;
 use crate::syntax::is_word;
 
@@ -67,7 +67,9 @@ impl Project {
             .and_then(Path::parent)
             .unwrap_or(Path::new(""));
         let beside = in_any_case(folder.join(format!("{system}.runbook")));
-        if is_later_module(system) && beside.is_file() {
+        // A runbook may be named after the system that it maintains.
+        let replaces_standard = || read_text(&beside).is_ok_and(|(_, text)| declares_module(&text, system));
+        if beside.is_file() && (stdlib(system).is_none() || replaces_standard()) {
             return Ok(Implied::File(beside));
         }
         if stdlib(system).is_some() {

@@ -29,6 +29,4 @@ mod words;
 
 #[doc(hidden)]
 pub use crate::complete::complete_word;
-#[doc(hidden)]
-pub use crate::renamed::repl::*;
 pub use conversation::{PromptOptions, converse};

@@ -49,7 +49,7 @@ pub use screen::{Paint, neutralise_text};
 pub use show::{
     HistoryRow, describe_account, describe_history, write_account, write_history, write_html, write_markdown,
 };
-pub(crate) use show::{escape_markdown, write_fenced};
+pub(crate) use show::{describe_other_revision, escape_markdown, write_fenced};
 pub use summary::describe_ledger;
 pub(crate) use transfer::{Direction, TransferReport};
 pub use view::LiveView;

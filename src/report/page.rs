@@ -49,7 +49,7 @@ pub struct RunbookPage<'p> {
 
 /// Writes a runbook as a Markdown page, which is a runbook with the same steps.
 pub fn write_page(about: &RunbookPage<'_>) -> String {
-    let text = about.text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+    let text = about.text.replace("\r\n", "\n");
     let (comment, code) = split_comment(&text);
     let code = format!("{}\n", code.trim());
     let page = compose(

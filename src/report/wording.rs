@@ -63,7 +63,7 @@ pub(super) fn describe_event(what: &EventKind, at_run: bool) -> Option<Descripti
             given,
         } => {
             let answer = given.as_ref().filter(|_| at_run).unwrap_or(answer);
-            // Journals and JSON keep the released words.
+            // Journals and JSON keep their stored words.
             let answer = match answer.as_str() {
                 NOBODY => "not answered".to_owned(),
                 "yes" => "confirmed".to_owned(),

@@ -289,16 +289,10 @@ impl Executor<'_> {
     }
 
     /// Whether the `statement` at this place may continue after a failure. It relies on the hosts being as they were,
-    /// which they are not if a cleanup inside it has failed. `next` is the path that the journal has if it continued.
-    pub(super) fn may_catch(&self, context: &ExecutionContext, statement: &str, next: &StepPath) -> bool {
+    /// which they are not if a cleanup inside it has failed.
+    pub(super) fn may_catch(&self, context: &ExecutionContext, statement: &str) -> bool {
         let is_inside = |(path, _): &(StepPath, RunFailure)| path.is_in(&context.path);
         if !self.state.borrow().failed_cleanups.iter().any(is_inside) {
-            return true;
-        }
-        // Versions up to 0.4 continued, and a replay must follow its journal.
-        if let Some(past) = self.resume.past().filter(|_| self.is_replaying())
-            && (past.aftermath.caught.contains(next) || past.aftermath.begun.contains(next))
-        {
             return true;
         }
         self.record(EventKind::Note {

@@ -289,7 +289,7 @@ impl Executor<'_> {
             .await
         {
             Err(Interrupt::RunFailure(failure))
-                if is_caught(failure.kind) && self.may_catch(context, "try", &context.path) =>
+                if is_caught(failure.kind) && self.may_catch(context, "try") =>
             {
                 let (place, by) = (context.place(), CaughtBy::Statement("try".to_owned()));
                 self.record(EventKind::Caught {
@@ -337,7 +337,7 @@ impl Executor<'_> {
                         && context
                             .deadline
                             .is_none_or(|deadline| self.now() + pause < deadline)
-                        && self.may_catch(whole, "retry", &context.path) =>
+                        && self.may_catch(whole, "retry") =>
                 {
                     let (place, by) = (context.place(), CaughtBy::retry(attempt, times));
                     self.record(EventKind::Caught {

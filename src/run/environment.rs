@@ -1,4 +1,4 @@
-//! What a run shares with the command that has started it. `RunOptions` is a released type, so it can gain no field.
+//! What a run shares with the command that has started it.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};

@@ -54,9 +54,9 @@ impl Executor<'_> {
         if let Some(comparison) = &comparison {
             Box::pin(comparison.begin()).await?;
         }
-        let checks = (!impact.is_empty()).then(|| self.unless_replayed(context, "its guards"));
-        let outcome = match (checks.flatten(), context.node()) {
-            (Some(checks), Some(node)) => {
+        let outcome = match context.node().filter(|_| !impact.is_empty()) {
+            Some(node) => {
+                let checks = context.further("its guards");
                 Box::pin(self.pass_gate(context, &checks, node, (step, call), &impact)).await
             }
             _ => self.command(context, step, call).await,
@@ -168,7 +168,7 @@ impl Executor<'_> {
         for one in self.gate().in_start_order(with(Effect::starts)) {
             // What the run has stopped may come back one instance at a time, and the end of the run checks it.
             let is_owed = self.gate().tokens_of(&one).contains(node)
-                && (self.state.borrow().stopped.has_any_of(&one, node) || self.follows_older_run(context));
+                && self.state.borrow().stopped.has_any_of(&one, node);
             let is_restart =
                 is_going(&one) || (impact.effect(&one.service) == Some(Effect::Restart) && !is_owed);
             self.follow_start(checks, node, &one, is_restart, call.may_disconnect)

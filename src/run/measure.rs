@@ -13,7 +13,6 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{
     Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
 };
-use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailure, RunFailureKind, RunHistory};
 use crate::messages;
@@ -227,10 +226,8 @@ impl Executor<'_> {
         if let [ask] = &asks[..] {
             return vec![(ask.clone(), self.answer(context, ask, may_share).await)];
         }
-        if !self.plan.inventory.installation.predates(Revision::AllTakeOuts) {
-            let mut known = foldhash::HashSet::default();
-            asks.retain(|ask| known.insert(ask.clone()));
-        }
+        let mut known = foldhash::HashSet::default();
+        asks.retain(|ask| known.insert(ask.clone()));
         let width = self.fan_out();
         stream::iter(asks)
             .map(|ask| async move {
@@ -411,15 +408,8 @@ impl Executor<'_> {
         self.plan.inventory.secrets().masked(text)
     }
 
-    /// The name of a turn of a loop in paths: masked, unless the journal of an earlier version has it unmasked.
+    /// The name of a turn of a loop in paths: masked, unless the journal has it from before it was a secret.
     pub(super) fn turn_name(&self, context: &ExecutionContext, turn: String) -> String {
-        if let Some(former) = self
-            .resume
-            .past()
-            .and_then(|past| past.former_turn(&context.path, &turn))
-        {
-            return former;
-        }
         let masked = self.masked(turn.clone());
         let is_known = |past: &RunHistory| past.has_reached(&context.path.child(&turn));
         match masked != turn && self.resume.past().is_some_and(is_known) {

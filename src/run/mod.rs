@@ -60,8 +60,6 @@ mod verb;
 mod wait;
 mod way_back;
 
-#[doc(hidden)]
-pub use crate::renamed::run::*;
 pub(crate) use cluster_status::status_in;
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status, survey};
 pub(crate) use environment::{Author, RunEnvironment};

@@ -13,7 +13,6 @@ use super::state::RestartAfterCopy;
 use crate::check::Origin;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
-use crate::inventory::Revision;
 use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailure, RunFailureKind, StepPlace};
 use crate::messages;
 use crate::plan::ServiceTarget;
@@ -82,15 +81,6 @@ impl Recovery<'_, '_> {
 
     /// The `undo` blocks of `copy` that have yet to run on a host.
     fn owed_restores(&self, node: &NodeName) -> Vec<StepPlace> {
-        if self
-            .run
-            .plan
-            .inventory
-            .installation
-            .predates(Revision::AllTakeOuts)
-        {
-            return Vec::new();
-        }
         let state = self.run.state.borrow();
         let restores = state.owed.iter().filter(|it| {
             it.debt.kind == DebtKind::Undo

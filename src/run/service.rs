@@ -187,7 +187,7 @@ impl<'w> Services<'_, 'w> {
                 self.run.group_of(owner).contains(node)
                     && !context.is_losing(&ServiceTarget::whole(owner.clone()), node)
             });
-            // An older release may have taken the step already.
+            // A step that the run has taken already stays taken, whatever the inventory says now.
             if let Some(message) = bypass.filter(|_| !self.run.is_history(context)) {
                 self.run.refuse(context, INSTALLATION, message, None)?;
             }

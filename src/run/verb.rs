@@ -182,12 +182,8 @@ impl Executor<'_> {
         }
         let roles = self.roles_in(&membership.group);
         let section = self.gate().enter_section(context, &roles).await;
-        // Up to 0.4, `leaves` asked only the budgets.
-        if membership.joins || self.follows_older_run(context) {
+        if membership.joins {
             for role in roles.iter().filter(|it| it.service.budget.is_some()) {
-                if !membership.joins && !context.is_losing(role, host) {
-                    self.gate().ask_budget(&there, host, role).await?;
-                }
                 self.gate().count_as_down(&there, host, role);
             }
         } else if !roles.is_empty() {

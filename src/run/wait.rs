@@ -13,7 +13,6 @@ use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
 use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
-use crate::inventory::Revision;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
 use crate::plan::{Step, StepKind, describe_test};
@@ -158,10 +157,7 @@ impl Executor<'_> {
                         .await??;
                     if let Truth::Unknown(_) = verdict.truth {
                         reason = messages::while_is_unknown(&reason, &verdict.reason);
-                        // The journal of an earlier version has no further looks.
-                        if !self.plan.inventory.installation.predates(Revision::AllTakeOuts) {
-                            window = Holding::default();
-                        }
+                        window = Holding::default();
                     }
                     let why = || messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason);
                     matches!(verdict.truth, Truth::No).then(why)
@@ -225,10 +221,6 @@ impl Executor<'_> {
     /// The next waits for which this one looks often enough, each with its window so far.
     async fn waits_ahead(&self, context: &ExecutionContext, every: Option<Duration>) -> Vec<Ahead> {
         let mut ahead = Vec::new();
-        // The journal of an earlier version lacks their probes.
-        if self.plan.inventory.installation.predates(Revision::AllTakeOuts) {
-            return ahead;
-        }
         for next in &context.next_waits {
             let own = self
                 .interval(&context_of(context, next), next.every.as_ref())

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::pstorage::{client_tools, tool};
 use super::task::{Progress, Task, print};
-use super::tools::{copies, edits, filters, host, network, packages, services, trees};
+use super::tools::{copies, edits, filters, host, network, packages, services};
 use super::world::World;
 
 impl World {
@@ -44,8 +44,7 @@ impl World {
             "cp" | "mv" | "ln" | "sed" | "tee" | "truncate" | "chmod" | "chown" | "install" | "rmdir" => {
                 edits::edit(self, task, name)
             }
-            "diff" | "sha256sum" | copies::LOOK => copies::run(self, task, name),
-            trees::TREE => trees::run(self, task),
+            "diff" | "sha256sum" => copies::run(self, task, name),
             _ => host::run_tool(self, task, name),
         }
     }

@@ -8,9 +8,7 @@ use std::time::Duration;
 use super::assumed::is_beyond_model;
 use super::model::Models;
 use super::task::{Progress, Task};
-use super::tools::copies::LOOK;
 use super::tools::transfers::{self, FILES};
-use super::tools::trees::TREE;
 use super::virtual_clock::VirtualClock;
 use super::world::World;
 use crate::shell::literal::{Block, Joint, Pipeline, Simple, Sink, Unread, read_literal};
@@ -313,12 +311,7 @@ impl Shell {
             return Ok(outcome);
         }
         let text = simple.words.join(" ");
-        if simple
-            .words
-            .get(3)
-            .is_some_and(|name| [FILES, LOOK, TREE].contains(&&**name))
-            && simple.words[..2] == ["sh", "-c"]
-        {
+        if simple.words.get(3).is_some_and(|name| **name == *FILES) && simple.words[..2] == ["sh", "-c"] {
             return self.run_program(simple.words[3..].to_vec(), input).await;
         }
         let model = self

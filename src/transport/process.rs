@@ -196,7 +196,9 @@ pub(super) fn read_from_command(command: &str) -> Result<String, String> {
     let output = duct::cmd!("sh", "-c", command).stdout_capture().unchecked().run();
     let output = output.map_err(|error| error.to_string())?;
     match output.status.success() {
-        true => String::from_utf8(output.stdout).map_err(|_| "it is not UTF-8".to_owned()),
+        true => {
+            crate::diagnostic::text::decode_text(&output.stdout).map_err(|_| "it is not UTF-8".to_owned())
+        }
         false => Err(format!("its command failed ({})", output.status)),
     }
 }

@@ -57,11 +57,11 @@ impl SecretSettings {
                     .and_then(|rest| Some(std::env::home_dir()?.join(rest)));
                 let path = in_home.unwrap_or_else(|| PathBuf::from(file));
                 let bytes = std::fs::read(path).map_err(|error| format!("{file}: {error}"));
-                bytes.and_then(|bytes| decode_text(bytes).map_err(|_| format!("{file} is not a text file")))
+                bytes.and_then(|bytes| decode_text(&bytes).map_err(|_| format!("{file} is not a text file")))
             }
             SecretSource::Command(command) => super::process::read_from_command(command),
         };
-        let value = text.and_then(|text| match text.trim_start_matches('\u{feff}').lines().next() {
+        let value = text.and_then(|text| match text.lines().next() {
             None | Some("") => Err("it is empty".to_owned()),
             Some(line) => Ok(Secret::new(line)),
         });

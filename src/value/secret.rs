@@ -4,9 +4,6 @@ use std::sync::{Arc, PoisonError, RwLock};
 use super::quote::quote;
 use crate::inventory::{MASK, NodeSecret, SecretSource};
 
-/// The shell's form of [`crate::diagnostic::text::decode_text`].
-pub(crate) const DECODE_TEXT: &str = include_str!("decode_text.sh");
-
 /// A text that is never printed, logged or put on a command line.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Secret(Arc<str>);
@@ -71,14 +68,12 @@ pub(crate) fn receive_secret(secret: &NodeSecret<'_>) -> String {
     // A probe may accept 1 as an answer.
     match secret.source {
         SecretSource::NodeFile(file) => {
-            let lines = DECODE_TEXT
-                .lines()
-                .map(str::trim)
-                .filter(|it| !it.starts_with('#'));
-            let (file, code) = (quote(file), Vec::from_iter(lines).join("\n"));
+            let file = quote(file);
+            // A shell drops zero bytes, so a wide encoding would become a wrong password without `tr`.
             format!(
-                "{code}\n{variable}=$($with_root head -n 1 {file} | decode_text); {variable}=${{{variable}%\"$(printf '\\r')\"}}; \
-                 [ -n \"${variable}\" ] || {{ echo {file} is empty or cannot be read >&2; exit 125; }}; "
+                "{variable}=$($with_root head -n 1 {file} | tr '\\000' '\\001'); \
+                 {variable}=${{{variable}%\"$(printf '\\r')\"}}; {variable}=${{{variable}#\"$(printf '\\357\\273\\277')\"}}; \
+                 case ${variable} in '' | *\"$(printf '\\001')\"*) echo {file} is empty, unreadable or not UTF-8 >&2; exit 125 ;; esac; "
             )
         }
         _ => format!("IFS= read -r {variable} || exit 125; "),

@@ -35,12 +35,6 @@ impl Column {
         }
         match Column::spellings(columns, name)[..] {
             [place] => Some(place),
-            // Earlier releases called the second of `Id` and `id` `id-2`.
-            [] => {
-                let (stem, number) = name.rsplit_once('-')?;
-                let number = number.parse::<usize>().ok().filter(|number| *number > 1)?;
-                Column::spellings(columns, stem).get(number - 1).copied()
-            }
             _ => None,
         }
     }

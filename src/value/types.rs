@@ -92,8 +92,8 @@ impl Type {
         matches!(self, Type::List(item) if matches!(**item, Type::String | Type::Path))
     }
 
-    /// The names of the first release's plain types, as scripts write them.
-    pub const NAMES: [(&'static str, Type); 14] = [
+    /// The plain types, as runbooks write them.
+    pub const NAMES: [(&'static str, Type); 15] = [
         ("string", Type::String),
         ("int", Type::Int),
         ("bool", Type::Bool),
@@ -108,16 +108,13 @@ impl Type {
         ("service", Type::Service),
         ("command", Type::Command),
         ("secret", Type::Secret),
+        ("number", Type::Number),
     ];
-
-    /// All plain types by their names. The length of [`Type::NAMES`] is a part of its released type.
-    pub(crate) fn names() -> impl Iterator<Item = (&'static str, Type)> {
-        Type::NAMES.into_iter().chain([("number", Type::Number)])
-    }
 
     /// The plain type of that name.
     pub fn named(name: &str) -> Option<Type> {
-        Type::names()
+        Type::NAMES
+            .into_iter()
             .find(|(known, _)| *known == name)
             .map(|(_, kind)| kind)
     }

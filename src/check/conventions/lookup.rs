@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use super::{
-    BY_HAND, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE,
-    RESTORES_WITH_NODE, WATCH, WORKS,
+    BY_HAND, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE, WATCH, WORKS,
 };
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
@@ -25,7 +24,7 @@ impl Program {
 
     /// Whether the `undo` at this place belongs to a `copy`, and moves outwards when its block succeeds.
     pub(crate) fn is_lasting_restore(&self, at: Span) -> bool {
-        self.origin(at) == Origin::FILES && self.constant("files", RESTORES_WITH_NODE).is_some()
+        self.origin(at) == Origin::FILES
     }
 
     /// A verb of this very module. One whose system only a group's name suggests may not work on these hosts.

@@ -26,8 +26,6 @@ pub(crate) const DETECTED_SETTINGS: &str = "detected-settings";
 pub(crate) const UPGRADE_IN_ORDER: &str = "upgrade-in-order";
 /// A constant: the packages that `patch-nodes` must leave alone.
 pub(super) const OWN_UPGRADES: &str = "own-upgrades";
-/// A constant of `files`: the restore of a `copy` outlasts the blocks around it, up to the `on` or the verb.
-const RESTORES_WITH_NODE: &str = "_restores-with-node";
 /// The guard of `base` that always holds, so that a wait for it is a pause.
 pub(crate) const TIME_PASSES: &str = "time-passes";
 /// A guard that must hold on a host before `as budgets allow` starts it.

@@ -49,7 +49,7 @@ pub enum SafetyError {
         at: Span,
     },
 
-    /// The same inside a standard verb. No released runbook can have it, so it is an error.
+    /// The same inside a standard verb, where it is certain, and so an error.
     #[error(
         "this step must run on one node at a time; here, all {count} nodes would pass the safety check before any of them has gone down"
     )]

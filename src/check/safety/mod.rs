@@ -128,7 +128,7 @@ struct FlowContext {
     at_once: usize,
     /// Inside an `if`, which perhaps only one of those nodes enters.
     is_conditional: bool,
-    /// The call of the standard verb around, if that came after the first release.
+    /// The call of the standard verb around.
     standard_verb: Option<Span>,
     /// Budgets are lifted.
     in_outage: bool,

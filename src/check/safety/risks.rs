@@ -8,7 +8,6 @@ use crate::check::Effect;
 use crate::check::pace::Disruption;
 use crate::check::settings::risk::{Call, Risk, RiskScope};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::Revision;
 use crate::syntax::{Arguments, Expression, ServiceAction, Statement, find_all};
 
 impl SafetyAnalysis<'_, '_> {
@@ -165,15 +164,14 @@ impl SafetyAnalysis<'_, '_> {
     /// `systemd` know no system, and only guess that a check is missing.
     fn is_error(&self, risk: &Risk, at: Span, flow: &FlowContext) -> bool {
         let at_once = flow.rollout.as_ref().is_some_and(|it| it.at_once.count() > 1);
-        !self.inventory.installation.predates(Revision::AllTakeOuts)
-            && match (risk.scope, risk.module.as_str()) {
-                (RiskScope::Rolling, "base") => false,
-                // A line that names the host's service only guesses, and has come after runbooks that run.
-                (RiskScope::Rolling, "systemd") => at_once && risk.service.is_none(),
-                (RiskScope::Rolling | RiskScope::Member | RiskScope::Down, _) => true,
-                // A runbook may exist to set a flag. One that goes on to restart hosts has forgotten to clear it.
-                _ => risk.is_lasting() && self.restarts_after(at),
-            }
+        match (risk.scope, risk.module.as_str()) {
+            (RiskScope::Rolling, "base") => false,
+            // A line that names the host's service only guesses.
+            (RiskScope::Rolling, "systemd") => at_once && risk.service.is_none(),
+            (RiskScope::Rolling | RiskScope::Member | RiskScope::Down, _) => true,
+            // A runbook may exist to set a flag. One that goes on to restart hosts has forgotten to clear it.
+            _ => risk.is_lasting() && self.restarts_after(at),
+        }
     }
 
     fn restarts_after(&self, at: Span) -> bool {

@@ -8,7 +8,7 @@ use crate::check::observed::{CANARY, lacks_no};
 use crate::check::pace::Disruption;
 use crate::check::settings::risk::{Call, Risk};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::{ALL_NODES, Revision};
+use crate::inventory::ALL_NODES;
 use crate::syntax::{
     ArithmeticOperator, Declaration, Expression, Mode, NodeExpression, On, Statement, find_all,
 };
@@ -162,7 +162,7 @@ impl Excess {
 impl SafetyAnalysis<'_, '_> {
     /// The smallest such group, if any `at_once` of the `hosts` are down together.
     pub(super) fn find_excess(&self, hosts: &Bits, at_once: usize) -> Option<Excess> {
-        if at_once < 2 || self.inventory.installation.predates(Revision::WatchedHosts) {
+        if at_once < 2 {
             return None;
         }
         let groups = self.inventory.groups().map(|(group, nodes)| Excess {

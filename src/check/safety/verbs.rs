@@ -24,7 +24,7 @@ impl SafetyAnalysis<'_, '_> {
         let inner = FlowContext {
             module: verb.module.as_str().into(),
             in_irreversible: flow.in_irreversible || verb.irreversible,
-            standard_verb: flow.standard_verb.or(entry.gives_way.then_some(call.name.span)),
+            standard_verb: flow.standard_verb.or(entry.is_built_in.then_some(call.name.span)),
             depth: flow.depth + 1,
             ..flow.clone()
         };

@@ -52,10 +52,6 @@ pub(super) struct Source(Arc<NamedSource<String>>);
 impl Source {
     pub fn new(name: &str, text: impl Into<String>) -> Source {
         let mut text = text.into();
-        // Windows marks texts so, and nobody sees it.
-        if text.starts_with('\u{feff}') {
-            text.drain(..'\u{feff}'.len_utf8());
-        }
         // Some spreadsheets end lines as old Macs did.
         if text.contains('\r') {
             text = end_lines_with_feeds(&text);

@@ -38,17 +38,21 @@ pub fn describe_account(account: &Account, style: ReportStyle) -> String {
     }
     told.push('\n');
     told.push_str(&draw_report(account, style, paint));
-    let open = open_matters(account);
-    if !open.is_empty() {
-        told.push_str(&format!("\n{}\n", paint.notable("open:")));
-        for (word, text) in open {
-            told.push_str(&draw_row(word, &text, paint));
-        }
-    }
+    told.push_str(&draw_open(account, paint));
     if account.is_resumable() {
         told.push_str(&format!("\ncontinue it: quorate resume {name}\n"));
     }
     told
+}
+
+/// What a run has left open, under its heading; empty if nothing.
+pub(super) fn draw_open(account: &Account, paint: Paint) -> String {
+    let open = open_matters(account);
+    if open.is_empty() {
+        return String::new();
+    }
+    let rows = open.iter().map(|(word, text)| draw_row(word, text, paint));
+    format!("\n{}\n{}", paint.notable("open:"), String::from_iter(rows))
 }
 
 /// What a run was to do, for whom, and with what: a word and a text each.

@@ -8,6 +8,7 @@ mod html;
 mod human;
 mod markdown;
 mod moment;
+mod other_revision;
 mod picture;
 mod story;
 mod timeline;
@@ -24,6 +25,7 @@ pub use history::{HistoryRow, describe_history, write_history};
 pub(super) use html::wrap_html;
 pub use human::describe_account;
 pub(crate) use markdown::{escape_markdown, write_fenced};
+pub(crate) use other_revision::describe_other_revision;
 
 /// Writes all that was kept of a run as one JSON object, and what it leaves behind.
 pub fn write_account(account: &Account) -> Value {

@@ -11,7 +11,7 @@ use futures_util::stream::{self, StreamExt};
 use super::returns::{Returns, StoredBlock, blocks_of};
 use super::state::HostWork;
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS, is_called_by_name};
-use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PARKED, Revision};
+use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PARKED};
 use crate::journal::{RunFailure, RunFailureKind, fingerprint};
 use crate::lock::AbsenceBoard;
 use crate::plan::{ServiceTarget, Step, StepKind, describe_step, steps_within};
@@ -188,9 +188,7 @@ impl Records<'_, '_> {
         let Some((node, _)) = context.taken_out.last().filter(|(node, _)| is_lost(node)) else {
             return Ok(());
         };
-        // Earlier releases wrote no record.
-        let is_older = run.plan.inventory.installation.predates(Revision::WatchedHosts);
-        if is_older || context.is_cleanup || run.is_history(context) {
+        if context.is_cleanup || run.is_history(context) {
             return Ok(());
         }
         if let Some(replay) = run.resume.replay() {

@@ -18,10 +18,6 @@ impl Gate<'_, '_> {
         self.run.state.borrow_mut().epoch += 1;
         let mut running = Vec::new();
         for one in services {
-            // Up to 0.4, a member with a token passed unchecked.
-            let is_away = self.tokens_of(&one).contains(node)
-                && !context.is_losing(&one, node)
-                && self.run.follows_older_run(context);
             let is_here = match one.service.budget {
                 Some(_) => self.run.group_of(&one.service).contains(node),
                 None => matches!(
@@ -29,7 +25,7 @@ impl Gate<'_, '_> {
                     Presence::Present
                 ),
             };
-            if is_here && !is_away && self.run.services().status(context, node, &one).await? != Some(false) {
+            if is_here && self.run.services().status(context, node, &one).await? != Some(false) {
                 running.push(one);
             }
         }
@@ -46,7 +42,7 @@ impl Gate<'_, '_> {
         let unbudgeted = Vec::from_iter(roles.iter().filter(|it| it.service.budget.is_none()).cloned());
         let checks = unbudgeted
             .first()
-            .and_then(|_| self.run.added_checks(context, "guards without a budget"));
+            .and_then(|_| context.for_checks("guards without a budget"));
         let running = match checks {
             Some(checks) => Box::pin(self.at_risk(&checks, node, unbudgeted)).await?,
             None => Vec::new(),

@@ -15,7 +15,6 @@ use super::host_reading::{probe, read, read_host, read_logs};
 use super::members::find_lost_member;
 use crate::evaluate::{Reply, error_summary};
 use crate::inventory::NodeName;
-use crate::inventory::Revision;
 use crate::journal::{BEFORE_THE_WORK, EventKind, RunFailureKind};
 use crate::library::{Difference, Excuse, HostState};
 use crate::messages;
@@ -60,12 +59,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
     /// Reads the host, unless an earlier reading is still open.
     pub async fn begin(&self) -> Result<(), Interrupt> {
         let (run, there) = (self.run, self.context.further(BEFORE_THE_WORK));
-        let is_new = run.resume.past().is_some_and(|past| {
-            run.plan.inventory.installation.predates(Revision::AllTakeOuts)
-                && !past.has_reached(&there.path)
-                && (run.is_replaying() || past.acted_without(&self.context.path, &there.path))
-        });
-        if is_new || self.baseline().is_some() {
+        if self.baseline().is_some() {
             return Ok(());
         }
         let mut command = HostState::command(None);
@@ -329,9 +323,6 @@ impl<'c, 'w> Comparison<'c, 'w> {
                     }));
                 }
             };
-            if !progress.is_over() && self.was_accepted(there, &found) {
-                found.clear();
-            }
             if baseline.is_follower {
                 let is_watched = |name: &str| now.restarted_since(before).any(|(unit, _)| unit == name);
                 found.retain(|it| !matches!(it, Difference::Unsteady(name) if is_watched(name)));
@@ -381,16 +372,6 @@ impl<'c, 'w> Comparison<'c, 'w> {
                 }
             }
         }
-    }
-
-    /// Releases up to 0.4 excused more. If their journal has no further reading, they accepted what they would have waited for.
-    fn was_accepted(&self, there: &ExecutionContext, found: &[Difference]) -> bool {
-        use Difference::{CrashLoop, Failed, Mount, ReadOnly, Stopped};
-        let is_fault =
-            |it: &Difference| matches!(it, Failed(_) | CrashLoop(_) | Stopped(_) | Mount(_) | ReadOnly(_));
-        self.run.follows_older_run(there)
-            && !found.iter().any(is_fault)
-            && !self.run.may_probe(there, self.node, &HostState::command(None))
     }
 
     async fn describe(

@@ -38,16 +38,6 @@ impl Gate<'_, '_> {
         if loss.is_allowed() {
             return Ok(());
         }
-        // Up to 0.4, `a minority` counted hosts, and took an unknown vote for a vote.
-        if budget.node == Budget::Minority && self.run.follows_older_run(context) {
-            let as_hosts = counted.with_one_voter_each();
-            if self
-                .loss(&budget.node, target, &as_hosts, Some(node))
-                .is_allowed()
-            {
-                return Ok(());
-            }
-        }
         let (service, held) = (&target.service.name, self.tokens_of(target));
         let message = counted.refusal(&budget.node, node, service, &held, &loss);
         let absent = self.absent().counted().intersection(&counted.members);
@@ -381,22 +371,6 @@ impl Counted {
         }
         members.extend(self.strangers.iter().map(|_| voter(None)));
         members
-    }
-
-    /// The same members as releases up to 0.4 counted them.
-    fn with_one_voter_each(&self) -> Counted {
-        let of_host = |host: &NodeName| {
-            let mut rows = self.table.iter().filter(|it| it.host.as_ref() == Some(host));
-            Member {
-                host: Some(host.clone()),
-                is_up: None,
-                votes: Some(rows.any(|it| it.votes != Some(false))),
-            }
-        };
-        Counted {
-            table: self.named.iter().map(of_host).collect(),
-            ..self.clone()
-        }
     }
 
     /// How a group differs from these members.

@@ -67,8 +67,7 @@ use tokio::task::unconstrained;
 
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use crate::inventory::Revision;
-use crate::inventory::{NodeName, NodeSet};
+use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::plan::{Hooks, ServiceTarget, Step};
 use absence::Absent;
@@ -207,16 +206,7 @@ impl<'r, 'w> Gate<'r, 'w> {
     ) -> Result<(), Interrupt> {
         let may_race = context.turn.is_admitted && context.is_concurrent && !guards.iter().any(Step::acts);
         let ask = async |context: &ExecutionContext| {
-            let away = match self
-                .run
-                .plan
-                .inventory
-                .installation
-                .predates(Revision::AllTakeOuts)
-            {
-                true => NodeSet::default(),
-                false => self.absent().with_tokens(target),
-            };
+            let away = self.absent().with_tokens(target);
             self.run
                 .services()
                 .hook_beside(context, target, ("stop", &away), guards)
@@ -242,7 +232,7 @@ impl<'r, 'w> Gate<'r, 'w> {
     ) -> Result<(), Interrupt> {
         let is_due =
             !self.run.state.borrow().stopped.surely_has_any_of(target, node) && !self.run.has_held_back();
-        let Some(again) = self.run.added_checks(context, "checked again").filter(|_| is_due) else {
+        let Some(again) = context.for_checks("checked again").filter(|_| is_due) else {
             return Ok(());
         };
         self.ask_budget(&again, node, target).await?;

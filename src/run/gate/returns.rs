@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::Gate;
 use super::host_reading::{may_read_as_root, read_logs};
 use crate::inventory::NodeName;
-use crate::inventory::Revision;
 use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::plan::{ServiceTarget, order_services};
@@ -117,12 +116,11 @@ impl Gate<'_, '_> {
                 self.return_token(node, one);
                 continue;
             }
-            let one = self.as_journaled(context, one.clone()).await;
-            self.demand_running(context, node, &one).await?;
-            self.run.reconciler().rely_on(context, &one, node);
-            if is_due(&&one) {
+            self.demand_running(context, node, one).await?;
+            self.run.reconciler().rely_on(context, one, node);
+            if is_due(&one) {
                 let context = self.before_starts_of(context, target[index + 1..].iter().filter(is_due));
-                self.confirm_back(&context, &one).await?;
+                self.confirm_back(&context, one).await?;
             }
         }
         Ok(())
@@ -187,23 +185,6 @@ impl Gate<'_, '_> {
         read_logs(self.run, &there, &units, may_read_as_root(self.run, context)).await
     }
 
-    /// Earlier versions ended a `losing` without its instances. A resume must replay such an end as it happened.
-    async fn as_journaled(&self, context: &ExecutionContext, target: ServiceTarget) -> ServiceTarget {
-        let Some(past) = self.run.resume.past().filter(|_| !target.names_all()) else {
-            return target;
-        };
-        let all = ServiceTarget::whole(target.service.clone());
-        match self
-            .run
-            .services()
-            .action_command(context, &all, ServiceAction::Status)
-            .await
-        {
-            Ok(command) if past.has_sent(&context.path, command.as_str()) => all,
-            _ => target,
-        }
-    }
-
     /// Waits for a service that a command has restarted. One that stays stopped keeps counting as lost: a later step may start it.
     pub(in crate::run) async fn await_return(
         &self,
@@ -228,14 +209,7 @@ impl Gate<'_, '_> {
 
     /// After a failure, the balancers tell whether the host has returned all the same.
     pub(in crate::run) async fn count_as_back(&self, context: &ExecutionContext, pools: &[ServiceTarget]) {
-        let Some(node) = context.node().filter(|_| {
-            !self
-                .run
-                .plan
-                .inventory
-                .installation
-                .predates(Revision::AllTakeOuts)
-        }) else {
+        let Some(node) = context.node() else {
             return;
         };
         for pool in pools {

@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use super::Gate;
 use crate::evaluate::Mask;
-use crate::inventory::Revision;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
 use crate::plan::ServiceTarget;
@@ -127,14 +126,7 @@ impl Gate<'_, '_> {
     }
 
     pub(super) fn take_token(&self, context: &ExecutionContext, node: &NodeName, target: &ServiceTarget) {
-        let is_counted = target.service.budget.is_some()
-            || (target.service.is_guarded()
-                && !self
-                    .run
-                    .plan
-                    .inventory
-                    .installation
-                    .predates(Revision::AllTakeOuts));
+        let is_counted = target.service.budget.is_some() || target.service.is_guarded();
         if !self.run.options.has_tokens() || !is_counted || self.run.is_dry_run() {
             return;
         }

@@ -1,9 +1,9 @@
 //! Continues a run from its journal: replays what is known, and compares that with the cluster.
 
 mod edited;
+mod history;
 pub(super) mod journaled;
 pub(super) mod left_out;
-mod newer_checks;
 pub(super) mod opening_guards;
 pub(super) mod opening_values;
 mod recent_guards;

@@ -8,7 +8,7 @@
 
 use futures_util::stream::{self, StreamExt};
 
-use crate::inventory::{NodeName, NodeSet, Revision};
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
 use crate::messages;
 use crate::plan::OnStep;
@@ -155,10 +155,6 @@ impl<'a, 'w> Canaries<'a, 'w> {
 }
 
 async fn find_cold(run: &Executor<'_>, context: &ExecutionContext, hosts: &NodeSet) -> NodeSet {
-    // The journal of an earlier release has none of these probes.
-    if run.plan.inventory.installation.predates(Revision::WatchedHosts) && run.is_history(context) {
-        return NodeSet::default();
-    }
     let answers = stream::iter(hosts).map(async |it| is_cold(run, context, it).await.then(|| it.clone()));
     let cold: Vec<_> = answers.buffered(run.fan_out()).collect().await;
     cold.into_iter().flatten().collect()

@@ -194,7 +194,7 @@ impl Executor<'_> {
         let mut candidates = Vec::from_iter(nodes.iter());
         candidates.sort_by_key(|node| (!self.limit.includes(node), self.avoids(context, node)));
         for node in candidates {
-            if worst.is_some() && !self.may_catch(context, "on any", &context.path.on(node.as_str())) {
+            if worst.is_some() && !self.may_catch(context, "on any") {
                 break;
             }
             if acts && !self.answers(&context.keeping_replies(), node).await {

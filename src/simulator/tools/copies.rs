@@ -12,8 +12,6 @@ use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
 use crate::transport::Outcome;
 
-/// The name by which the module `files` calls its look.
-pub(in crate::simulator) const LOOK: &str = "quorate-look";
 /// The largest file that is kept as it is, in bytes.
 const LARGEST: u64 = 1 << 20;
 /// How a file begins of which only the hash is kept: it is large, or no text.
@@ -50,9 +48,6 @@ pub(super) fn hash(text: &str) -> String {
 pub(in crate::simulator) fn run(world: &World, task: &Task, name: &str) -> Progress {
     let arguments = task.arguments();
     match (name, &arguments[..]) {
-        (LOOK, [target, file, sum, mode, owner, wanted, node]) => {
-            look(world, task.host, [target, file, sum, node], [mode, owner, wanted])
-        }
         ("sha256sum", []) => print(format!("{}  -\n", hash(&task.input))),
         ("sha256sum", ["-c"]) => {
             let is_right = |line: &str| {
@@ -84,40 +79,4 @@ pub(super) fn compare(former: &str, input: &str, path: &str) -> (i32, String) {
     let difference = TextDiff::from_lines(former, input);
     let text = difference.unified_diff().header(path, "-").to_string();
     (i32::from(!text.is_empty()), text)
-}
-
-/// What the look prints; nodes keep neither owners nor modes.
-fn look(
-    world: &World,
-    host: usize,
-    [target, file, sum, node]: [&str; 4],
-    [mode, owner, wanted]: [&str; 3],
-) -> Progress {
-    let name = file.rsplit('/').next().unwrap_or(file);
-    let target = match target.ends_with('/') {
-        true => format!("{target}{name}"),
-        false => target.to_owned(),
-    };
-    if world.is_directory(host, &target) {
-        return complain(
-            1,
-            format!("{target} is a folder: use {target}/ as the destination to copy into it"),
-        );
-    }
-    let state = match world.read_file(host, &target) {
-        None => "new",
-        Some(text) if hash(&text) == sum => "same",
-        Some(_) => "other",
-    };
-    let at = target.rfind('/').map_or(0, |at| at + 1);
-    let hidden = format!("{}.{}.{node}", &target[..at], &target[at..]);
-    let mut former = format!("{hidden}.old");
-    while world.read_file(host, &former).is_some() {
-        former.push_str(".old");
-    }
-    let owner = if owner.is_empty() { "0:0" } else { owner };
-    let mode = if wanted.is_empty() { mode } else { wanted };
-    print(format!(
-        "is {state}\nat {target}\nformer {former}\nnew {hidden}.new\nowner {owner}\nmode {mode}\n"
-    ))
 }

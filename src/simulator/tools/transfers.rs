@@ -1,5 +1,4 @@
-//! The shell programs of the module `files`. `copies` and `trees` also model those of earlier releases, which a
-//! user may have copied into a module.
+//! The shell programs of the module `files`.
 
 use std::collections::BTreeSet;
 

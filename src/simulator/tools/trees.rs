@@ -7,11 +7,9 @@ use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 
 use super::copies::{compare, hash, read_real};
-use crate::simulator::task::{Progress, Task, complain, print, quiet};
+use crate::simulator::task::Task;
 use crate::simulator::world::{Host, World};
 
-/// The name by which the module `files` calls what it does with folders.
-pub(in crate::simulator) const TREE: &str = "quorate-tree";
 /// How the archive of a folder begins.
 const ARCHIVE: &str = "(archive) ";
 
@@ -67,29 +65,6 @@ fn write(value: &impl Serialize) -> String {
 fn hash_all(files: &Files) -> String {
     let hashes: BTreeMap<&String, String> = files.iter().map(|(name, text)| (name, hash(text))).collect();
     hash(&write(&hashes))
-}
-
-/// Runs it.
-pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
-    let host = task.host;
-    match task.arguments()[..] {
-        [_, "own", path, mode, ..] => match describe_own(world, path, mode) {
-            Ok(words) => print(words.join(" ") + "\n"),
-            Err(why) => complain(1, why),
-        },
-        [_, "look", target, file, sum, _, node] => look(world, task, [target, file, sum, node]),
-        [_, "put", target, former, ..] => {
-            put(world, host, target, former, &task.input);
-            quiet(0)
-        }
-        [_, "back", _, former] => {
-            take_back(&mut world.hosts[host], former);
-            quiet(0)
-        }
-        [_, "differ", target] => print(differences(world, task, target)),
-        [_, "send", path] => print(write_archive(&world.hosts[host].files_in(path))),
-        _ => Progress::Unknown,
-    }
 }
 
 /// How the files of an archive differ from those in a folder.
@@ -158,19 +133,6 @@ pub(super) fn inspect(
         (true, _) => "other",
     };
     Ok((target, state))
-}
-
-fn look(world: &World, task: &Task, [target, file, sum, node]: [&str; 4]) -> Progress {
-    let (target, state) = match inspect(world, task, target, file, sum) {
-        Ok(found) => found,
-        Err(why) => return complain(1, why),
-    };
-    let at = target.rfind('/').map_or(0, |at| at + 1);
-    let mut former = format!("{}.{}.{node}.old", &target[..at], &target[at..]);
-    while !world.hosts[task.host].files_in(&former).is_empty() {
-        former.push_str(".old");
-    }
-    print(format!("is {state}\nat {target}\nformer {former}\n"))
 }
 
 pub(super) fn put(world: &mut World, host: usize, target: &str, former: &str, archive: &str) {

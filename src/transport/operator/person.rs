@@ -6,7 +6,6 @@ use std::rc::Rc;
 use async_trait::async_trait;
 use serde_json::json;
 
-use super::resume_names::former_name;
 use super::terminal::Typed;
 use crate::inventory::NodeName;
 use crate::messages;
@@ -28,18 +27,10 @@ pub struct Answers {
     pub program: Option<String>,
 }
 
-impl Answers {
-    /// The answer under a question's name or its former one. If they disagree, it is no.
-    fn given_for(&self, name: &str) -> Option<bool> {
-        let former = former_name(name).and_then(|former| self.named.get(&former));
-        self.named.get(name).into_iter().chain(former).copied().min()
-    }
-}
-
 #[async_trait(?Send)]
 impl Person for Answers {
     async fn ask(&self, question: &Question) -> Answer {
-        match self.given_for(&question.name) {
+        match self.named.get(&question.name) {
             Some(true) => Answer::Yes,
             Some(false) => Answer::No,
             None if self.yes && (self.simulated || question.kind == QuestionKind::Confirm) => Answer::Yes,
@@ -51,7 +42,7 @@ impl Person for Answers {
     }
 
     fn option_for(&self, question: &Question) -> Option<&'static str> {
-        match self.given_for(&question.name).is_some() {
+        match self.named.contains_key(&question.name) {
             true => Some("--answer"),
             false if self.yes && (self.simulated || question.kind == QuestionKind::Confirm) => Some("--yes"),
             false => self.program.as_ref().map(|_| "QUORATE_ASK"),

@@ -99,21 +99,17 @@ fn a_password_file_is_read_alike_everywhere() {
     );
     let word = " p\\ä€𝄞 %s*";
     let utf16 = |text: String, order: fn(u16) -> [u8; 2]| Vec::from_iter(text.encode_utf16().flat_map(order));
+    let marked = format!("\u{feff}{word}\r\nmore\r\n");
+    let utf32 = Vec::from_iter(marked.chars().flat_map(|it| u32::from(it).to_le_bytes()));
+    // The bytes, and the password from a local file and from one on the node.
     let files = [
-        (word.into(), Some(word)),
-        (format!("\u{feff}{word}\r\nmore\r\n").into_bytes(), Some(word)),
-        (utf16(format!("\u{feff}{word}\r\n"), u16::to_le_bytes), Some(word)),
-        (utf16(format!("{word}\nmore"), u16::to_be_bytes), Some(word)),
-        (
-            Vec::from_iter(
-                format!("\u{feff}{word}\n")
-                    .chars()
-                    .flat_map(|it| u32::from(it).to_le_bytes()),
-            ),
-            Some(word),
-        ),
-        (Vec::new(), None),
-        ("\u{feff}\r\nmore".into(), None),
+        (word.into(), Some(word), Some(word)),
+        (marked.clone().into_bytes(), Some(word), Some(word)),
+        (utf16(marked, u16::to_le_bytes), Some(word), None),
+        (utf16(format!("{word}\nmore"), u16::to_be_bytes), None, None),
+        (utf32, None, None),
+        (Vec::new(), None, None),
+        ("\u{feff}\r\nmore".into(), None, None),
     ];
     for source in ["file", "node-file"] {
         let (name, file) = (format!("pw{}", std::process::id()), at("pw"));
@@ -121,7 +117,8 @@ fn a_password_file_is_read_alike_everywhere() {
             "name = '{name}'\n[nodes.h1]\nconnection = 'local'\n[systems.kv]\npassword = {{ {source} = {file:?} }}\n"
         );
         fs::write(at("cluster.toml"), inventory).expect("it is written");
-        for (bytes, wanted) in &files {
+        for (bytes, local, remote) in &files {
+            let wanted = if source == "file" { local } else { remote };
             fs::write(&file, bytes).expect("it is written");
             let output = shell(folder.path(), "rm -f got; quorate run r");
             let got = fs::read_to_string(at("got")).ok();

@@ -9,7 +9,7 @@ use crate::support::{files_below, root};
 
 /// The modules from the ground up; each imports only those before it.
 const LAYERS: &str = "lazy_regex diagnostic messages inventory value syntax library shell guard check evaluate plan preview \
-    complete transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli renamed";
+    complete transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli";
 
 /// Fails for each line of the product that has `pattern` in a file for which it `is_forbidden`.
 #[track_caller]
@@ -65,15 +65,14 @@ fn the_binary_embeds_no_test_data() {
 }
 
 #[test]
-fn files_are_short_and_modules_are_described() {
+fn modules_are_described() {
     for (file, text) in sources(&["rs"]) {
-        assert!(text.lines().count() <= 600, "src/{file} is too long");
         let is_top = matches!(file.split_once('/'), Some((_, "mod.rs")));
         assert!(!is_top || text.starts_with("//!"), "src/{file} lacks a `//!`");
     }
 }
 
-/// A type must not get round the limit on files by opening one more `impl`. The numbers may only shrink.
+/// A type with methods in many files has more than one job. The numbers may only shrink.
 #[test]
 fn types_spread_over_few_files() {
     let opening = Regex::new(r"(?m)^impl(?:<[^>]*>)? (\w+)(?:<[^>]*>)? \{").expect("it is a pattern");

@@ -1,8 +1,7 @@
-//! The manual, the structure of the source, and the released Rust paths.
+//! The manual, and the structure of the source.
 
 mod docs;
 mod file_cycles;
 mod findings;
 mod layers;
-mod released_paths;
 mod sources;

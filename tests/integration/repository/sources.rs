@@ -17,18 +17,15 @@ pub fn sources(endings: &[&str]) -> BTreeMap<String, String> {
     files.collect()
 }
 
-/// Whether an item is a test, or a hidden re-export that only keeps a released path alive.
-pub fn is_left_out(item: &syn::Item) -> bool {
-    let (attributes, name, argument) = match item {
-        syn::Item::Mod(it) => (&it.attrs, "cfg", "test"),
-        syn::Item::Use(it) => (&it.attrs, "doc", "hidden"),
-        _ => return false,
+fn is_test_module(item: &syn::Item) -> bool {
+    let syn::Item::Mod(module) = item else {
+        return false;
     };
-    let mut lists = attributes.iter().filter_map(|it| it.meta.require_list().ok());
-    lists.any(|it| it.path.is_ident(name) && it.tokens.to_string() == argument)
+    let mut lists = module.attrs.iter().filter_map(|it| it.meta.require_list().ok());
+    lists.any(|it| it.path.is_ident("cfg") && it.tokens.to_string() == "test")
 }
 
-/// The Rust code of the product. Comments and what [`is_left_out`] are blank lines.
+/// The Rust code of the product. Comments and test modules are blank lines.
 pub fn product_code() -> BTreeMap<String, String> {
     let mut files = sources(&["rs"]);
     files.retain(|name, _| !name.ends_with("tests.rs") && !name.contains("/tests/"));
@@ -51,7 +48,7 @@ fn code_of(text: &str) -> String {
     for span in tree
         .items
         .iter()
-        .filter(|it| is_left_out(it))
+        .filter(|it| is_test_module(it))
         .map(syn::spanned::Spanned::span)
     {
         lines[span.start().line - 1..span.end().line].fill("");

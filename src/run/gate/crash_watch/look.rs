@@ -245,8 +245,6 @@ impl CrashWatch<'_, '_> {
             Ok(UnitState::Crashed) if is_cold => Health::Running,
             Ok(UnitState::Crashed | UnitState::Changing) => Health::Crashed,
             Ok(UnitState::Running | UnitState::OnDemand | UnitState::Degraded) => Health::Running,
-            // Up to 0.4, only a crash loop counted.
-            Ok(_) if run.follows_older_run(there) => return None,
             Ok(UnitState::Stopped | UnitState::Unknown) => Health::Ended,
             Ok(UnitState::Missing) => Health::Settled,
             Err(_) => Health::Unknown,
