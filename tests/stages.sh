@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # What `tests/all` and `.ci/run` share.
 
-# Everything is built once: what only helps the next build, or a debugger, is left out.
-# Optimised a little, the tests save more time than the compiler takes.
-export CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=0 CARGO_PROFILE_DEV_OPT_LEVEL=1 CARGO_PROFILE_DEV_LTO=off
+# Chooses the quarter of each exhaustive sweep that runs. It changes with each commit, so that every case gets its turn.
+export QUORATE_SAMPLE=${QUORATE_SAMPLE:-$(git rev-parse --short=8 HEAD 2>/dev/null || echo 1)}
+# Many tests wait for programs and hosts.
+export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))}
 
 # stage NAME COMMAND…: runs the command, and prints how long it took.
 stage() {
@@ -14,3 +15,7 @@ stage() {
     printf '== %s: %s after %dm%02ds\n' "$name" "$outcome" $(((SECONDS - began) / 60)) $(((SECONDS - began) % 60))
     return "$status"
 }
+
+# In the background, programs ignore signals that some tests send.
+with_signals() { env --default-signal=HUP,INT,QUIT "$@"; }
+cargo_test() { with_signals cargo test --locked --no-fail-fast "$@"; }
