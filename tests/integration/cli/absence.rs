@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::*;
-use crate::support::{data, path_with_program, root};
+use crate::support::{PROGRAM, data, files_below, path_with_program, root};
 
 const HOSTS: [&str; 3] = ["web1", "web2", "web3"];
 /// Notes the modes of all hosts at the time of the work.
@@ -232,6 +232,62 @@ fn stored_record_is_put_back() {
     shop.write("web2.mode", "drained");
     shop.sh("quorate put-back web2").ends(0);
     shop.assert_all_back();
+}
+
+/// The stand-ins in `tests/data/absence/standard` judge the return.
+fn put_back_stored(module: &str) {
+    let folder = tempfile::tempdir().expect("there is a temporary folder");
+    let output = Command::new("unshare")
+        .args(["--user", "--map-root-user", "--mount", "--net"])
+        .arg(data("absence/standard/put-back"))
+        .args([PROGRAM, module])
+        .current_dir(folder.path())
+        .stdin(Stdio::null())
+        .output();
+    Told::of(&["put-back", module], output.expect("unshare starts")).ends(0);
+}
+
+macro_rules! stored_records {
+    ($($module:ident)*) => {
+        const RECORDED_MODULES: &[&str] = &[$(stringify!($module)),*];
+
+        mod stored_record_is_put_back_with {$(
+            #[test]
+            fn $module() {
+                super::put_back_stored(stringify!($module));
+            }
+        )*}
+    };
+}
+
+stored_records! { alertmanager ceph elasticsearch haproxy kubernetes patroni }
+
+/// A record names a block by its number and holds its variables, so a change to a verb can strand a host that is out.
+#[test]
+fn every_standard_on_leave_verb_has_a_stored_record() {
+    let read = |file: &std::path::Path| std::fs::read_to_string(file).unwrap_or_default();
+    let mut count = 0;
+    for file in files_below(&root().join("stdlib")) {
+        let module = file.file_stem().unwrap_or_default().to_string_lossy();
+        let stored = data("absence/standard").join(&*module);
+        for rest in read(&file).split("\nverb on-leave").skip(1) {
+            let suffix = rest.split([' ', '(']).next().unwrap_or_default();
+            let verb = format!("on-leave{suffix}");
+            // A verb that only checks leaves no block in the record.
+            let owes_blocks = rest
+                .split("\n>")
+                .next()
+                .is_some_and(|it| it.contains("undo with caller"));
+            let has_blocks = read(&stored.join("record.txt")).contains(&format!("\"{module}.{verb}\""));
+            let has_run = read(&stored.join("verbs")).lines().any(|it| it == verb);
+            assert!(
+                RECORDED_MODULES.contains(&&*module) && has_run && (has_blocks || !owes_blocks),
+                "no record of {module}.{verb} is put back; make one with tests/data/absence/standard/record"
+            );
+            count += 1;
+        }
+    }
+    assert_ne!(count, 0);
 }
 
 const ONE_AT_A_TIME: &str = "drained serving serving\nserving drained serving\nserving serving drained\n";

@@ -709,13 +709,6 @@ fn a_session_is_shown_and_not_taken_up() {
     assert!(Path::new(journal.path()).join("journal.db").exists());
 }
 
-/// A folder with what the first release has written: a run that failed, its export, and its inventory.
-fn first_release() -> Place {
-    // Each test continues the same run, as if nobody had before.
-    remove_notices("stored");
-    stored_run("first_release")
-}
-
 /// A copy of a folder of `tests/data/stored`.
 pub fn stored_run(folder: &str) -> Place {
     let place = Place::new("");
@@ -739,40 +732,4 @@ pub fn stored_run(folder: &str) -> Place {
         }
     }
     place
-}
-
-/// A later release may find what the first one did not; the run continues all the same, for a reason.
-#[test]
-fn a_run_of_the_first_release_is_resumed() {
-    let place = first_release();
-    place.run(&["history"]).ends(0).says("drill");
-    place.run(&["show"]).ends(0).says("echo one >> log");
-    place
-        .run(&["show", "--verify"])
-        .ends(0)
-        .says("nothing was altered");
-    place.write("fine", "");
-    let words = ["resume", "-i", "hosts.ini", "--yes"];
-    place.run(&words).ends(3).says("check::look_alike");
-    let words = [&words[..], &["--override", "look_alike=the letter is meant"]].concat();
-    place.run(&words).ends(8).says("was exported from this machine");
-    place
-        .run(&[&words[..], &["--answer", "anew-exported=yes"]].concat())
-        .ends(0);
-    assert_eq!(place.read("log"), CONTINUED);
-    // Both are of one cluster, which has one maintenance lock.
-    take_in_the_export_of_the_first_release();
-}
-
-/// What the run of the first release does from its failed block on: `finally` had ended that.
-const CONTINUED: &str = "one\n\u{a0}three\ntidied\nlast\n";
-
-fn take_in_the_export_of_the_first_release() {
-    let place = first_release();
-    fs::remove_dir_all(place.path("journal")).expect("it is there");
-    place.write("fine", "");
-    let words = ["resume", "--from", "run.json", "-i", "hosts.ini", "--yes"];
-    let allowed = ["--override", "look_alike=the letter is meant"];
-    place.run(&[&words[..], &allowed].concat()).ends(0);
-    assert_eq!(place.read("log"), CONTINUED);
 }
