@@ -26,7 +26,7 @@ pub(super) fn archive_runs(flags: &ArchiveFlags) -> Result<Exit, Stop> {
         .filter(|it| it.when < before && !runs.is_alive(it))
     {
         let account = runs.load(heading)?;
-        match account.is_unfinished() && account.has_changed() {
+        match account.is_resumable() && account.has_changed() {
             true => open += 1,
             false => finished.push(heading.run.clone()),
         }

@@ -18,31 +18,33 @@ const WIDEST_COLUMN: usize = 200;
 
 const HIDDEN: &str = "  ***";
 
-fn is_suspect(name: &str) -> bool {
-    let name = name.to_lowercase();
-    SUSPECT_WORDS.iter().any(|word| name.contains(word))
-}
-
 /// Who reads a description.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reader {
+pub(super) enum Audience {
     Person,
     Journal,
 }
 
+impl Audience {
+    fn hides(self, name: &str) -> bool {
+        self == Audience::Journal
+            && SUSPECT_WORDS
+                .iter()
+                .any(|word| name.to_lowercase().contains(word))
+    }
+}
+
 /// Draws an inventory as text: its groups with their counts, and the variables by value. Secrets appear as `***`.
 pub fn describe_inventory(inventory: &Inventory) -> String {
-    describe(inventory, Reader::Person)
+    describe(inventory, Audience::Person)
 }
 
 /// The same for a journal.
 pub(crate) fn describe_without_secrets(inventory: &Inventory) -> String {
-    describe(inventory, Reader::Journal)
+    describe(inventory, Audience::Journal)
 }
 
-fn describe(inventory: &Inventory, reader: Reader) -> String {
-    let hides = |name: &str| reader != Reader::Person && is_suspect(name);
-    let shown = |name: &str, text| inventory.secrets().shown(name, text);
+fn describe(inventory: &Inventory, audience: Audience) -> String {
     let mut lines = vec![format!("cluster {}", inventory.name)];
     if let Some(system) = &inventory.system {
         lines.push(format!("system {system}"));
@@ -51,10 +53,10 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
         lines.push("constants".to_owned());
     }
     for (name, text) in &inventory.variables {
-        let text = if hides(name) {
+        let text = if audience.hides(name) {
             MASK.into()
         } else {
-            shown(name, text)
+            inventory.secrets().shown(name, text)
         };
         lines.push(format!("  {name} = {text}"));
     }
@@ -64,11 +66,21 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
         let line = format!("  {name:width$}  {:>3}  {nodes}", nodes.len());
         lines.push(line.trim_end().to_owned());
     }
+    lines.extend(describe_node_variables(inventory, audience));
+    let installation = inventory.secrets().masked(inventory.installation.describe());
+    lines.join("\n") + "\n" + &installation
+}
+
+/// The variables of the nodes by value, so that what a group shares appears once.
+pub(super) fn describe_node_variables(inventory: &Inventory, audience: Audience) -> Vec<String> {
+    let mut lines = Vec::new();
     let mut holders = Holders::of(inventory);
     for name in inventory.variable_names() {
         lines.push(format!("{name} of a node"));
         let values = holders.values(name).into_iter();
-        let mut values: Vec<_> = values.map(|(text, share)| (shown(name, text), share)).collect();
+        let mut values: Vec<_> = values
+            .map(|(text, share)| (inventory.secrets().shown(name, text), share))
+            .collect();
         // The order must not tell anything about the secrets, nor change with them.
         values.sort();
         let widths = values.iter().map(|(text, _)| text.len());
@@ -79,8 +91,8 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
         let has_rest = counts.len() > 1 && counts.iter().sum::<usize>() == total;
         for (row, (text, share)) in values.into_iter().enumerate() {
             lines.push(match text.split_once(" = ") {
-                _ if hides(name) => HIDDEN.to_owned(),
-                Some((key, _)) if hides(key) => format!("  {key} = {MASK}"),
+                _ if audience.hides(name) => HIDDEN.to_owned(),
+                Some((key, _)) if audience.hides(key) => format!("  {key} = {MASK}"),
                 _ => {
                     let padding = " ".repeat(width.saturating_sub(text.chars().count()));
                     match has_rest && counts[row] > MOST_LISTED.max(total / 2) {
@@ -91,8 +103,7 @@ fn describe(inventory: &Inventory, reader: Reader) -> String {
             });
         }
     }
-    let installation = inventory.secrets().masked(inventory.installation.describe());
-    lines.join("\n") + "\n" + &installation
+    lines
 }
 
 /// The nodes that have one value: a number in [`Holders::splits`], and the layers that give this value.

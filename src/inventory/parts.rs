@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
+use super::describe::{Audience, describe_node_variables};
 use super::{Inventory, Node};
 
 /// Everything in an inventory that decides what a run does. Secrets are masked: they may be rotated, and a checksum
@@ -12,10 +13,7 @@ use super::{Inventory, Node};
 pub(crate) fn describe_parts(inventory: &Inventory) -> [(&'static str, String); 5] {
     let hosts = Vec::from_iter(inventory.nodes().map(|node| describe_host(inventory, node)));
     let groups = BTreeMap::from_iter(inventory.groups().map(|(name, nodes)| (name, nodes.to_string())));
-    let of_nodes = Vec::from_iter(inventory.nodes().filter_map(|node| {
-        let variables = inventory.shown_variables(&node.name);
-        (!variables.is_empty()).then_some((&node.name, variables))
-    }));
+    let of_nodes = describe_node_variables(inventory, Audience::Person);
     let services = Vec::from_iter(inventory.installation.services.iter().map(ToString::to_string));
     let parts = [
         ("hosts", json!(hosts)),

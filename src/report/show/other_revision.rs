@@ -2,7 +2,7 @@
 
 use super::human::draw_open;
 use super::moment::Replay;
-use crate::inventory::NodeSet;
+use crate::inventory::{ALL_NODES, NodeSet};
 use crate::journal::{Account, BECOME_FLAG, Opening};
 use crate::report::{Ledger, NodeState, Paint, neutralise_text};
 use crate::value::quote;
@@ -12,21 +12,22 @@ pub(crate) fn describe_other_revision(account: &Account) -> String {
     let Opening { run, version, .. } = &account.opening;
     let ledger = Ledger::of(&Replay::of(account).events());
     let (remaining, finished) = split_hosts(&ledger);
+    // The journal knows only the blocks that the run has reached, so a list of the remaining hosts could lack some.
+    let left_out = Some(&finished).filter(|_| !remaining.is_empty() && !finished.is_empty());
     let mut text = format!(
-        "error: run {run} was started by quorate {version}, whose steps this version cannot replay; nothing was changed\n"
+        "error: run {run} was started by quorate {version}, whose steps this version cannot replay; no host was contacted\n"
     );
     text += &draw_open(account, Paint { coloured: false });
     text += &format!(
         "\nfinish it with quorate {version}. Or settle what is open, return any host that `quorate status` lists as out, and run:\n  {}\n",
-        write_new_run(&account.opening, &remaining)
+        write_new_run(&account.opening, left_out)
     );
-    // The journal knows only the blocks that the run has reached.
-    if remaining.is_empty() && !finished.is_empty() {
+    if left_out.is_some() {
+        text += &format!("that leaves out {finished}, also in any block that the run has not reached\n");
+    } else if !finished.is_empty() {
         text += &format!(
             "that repeats the work on {finished}; remove the finished steps from the runbook first\n"
         );
-    } else if !finished.is_empty() {
-        text += &format!("that leaves out {finished}, also in any block that the run has not reached\n");
     }
     neutralise_text(&text)
 }
@@ -45,7 +46,7 @@ fn split_hosts(ledger: &Ledger) -> (NodeSet, NodeSet) {
 }
 
 /// The command line of the run. Its overrides are left out: they were decided for that night.
-fn write_new_run(opening: &Opening, remaining: &NodeSet) -> String {
+fn write_new_run(opening: &Opening, left_out: Option<&NodeSet>) -> String {
     let mut words = vec![
         opening.script.clone(),
         "-i".to_owned(),
@@ -60,8 +61,11 @@ fn write_new_run(opening: &Opening, remaining: &NodeSet) -> String {
     if opening.inventory.ends_with(BECOME_FLAG) {
         words.push("--become".to_owned());
     }
-    let limit = (!remaining.is_empty()).then(|| remaining.to_string());
-    if let Some(limit) = limit.or(opening.limit.clone()) {
+    let mut limit = opening.limit.clone();
+    for host in left_out.into_iter().flatten() {
+        *limit.get_or_insert_with(|| ALL_NODES.to_owned()) += &format!("!{host}");
+    }
+    if let Some(limit) = limit {
         words.extend(["--limit".to_owned(), limit]);
     }
     let words = Vec::from_iter(words.iter().map(|it| quote(it)));

@@ -116,7 +116,8 @@ fn open_export_import_and_archive(release: (&str, usize)) {
             // An export adds an entry of its own.
             assert_eq!(imported.get(..stored.len()), Some(&*stored), "{export}");
         }
-        archive(&place, &run);
+        // Only a run that can still be resumed stays in the journal.
+        assert_eq!(archive(&place, &run).is_some(), release != CURRENT);
     }
 }
 
