@@ -1,13 +1,25 @@
 //! A host with local connections and real shells.
+//!
+//! The library answers most rows of a table. The program gets those that need it, and a few others that the seed chooses.
 
+mod library_process;
+
+use std::cell::{Cell, RefCell};
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::PathBuf;
 use std::process::{Command, Output};
+use std::sync::LazyLock;
 
-use crate::support::{Finish, program};
+use regex::Regex;
+
+use crate::support::{Finish, is_one_in, program};
+use library_process::{LibraryProcess, Task};
 
 pub const SHELLS: [&str; 3] = ["dash", "bash", "busybox"];
+
+/// One row in so many goes through the program without a need.
+const END_TO_END: u8 = 150;
 
 /// The nodes share one lock file, so one of them is enough to hold it.
 const NODES: &str = r#"
@@ -20,8 +32,11 @@ nodes.c = { connection = "local", role = "db", wave = 2, data = "" }
 
 /// A folder in which `locally` runs its commands.
 pub struct Host {
+    library: RefCell<Option<LibraryProcess>>,
     folder: tempfile::TempDir,
     path: String,
+    is_end_to_end: bool,
+    may_have_notices: Cell<bool>,
 }
 
 fn find_program(name: &str) -> PathBuf {
@@ -39,7 +54,13 @@ impl Host {
         fs::create_dir(&bin).expect("the folder is writable");
         symlink(find_program(shell), bin.join("sh")).expect("the folder is writable");
         let path = format!("{}:{}", bin.display(), crate::support::path_without_ports());
-        let host = Host { folder, path };
+        let host = Host {
+            library: RefCell::default(),
+            folder,
+            path,
+            is_end_to_end: std::env::var_os("QUORATE_END_TO_END").is_some(),
+            may_have_notices: Cell::default(),
+        };
         let name = host.cluster_name();
         host.write("cluster.toml", &format!("name = \"{name}\"\n{NODES}"));
         for (name, text) in [
@@ -54,6 +75,12 @@ impl Host {
             fs::set_permissions(host.file(&file), fs::Permissions::from_mode(0o755)).expect("it is ours");
         }
         host
+    }
+
+    /// Gives every row to the program, whose brief report leaves out steps that the library shows.
+    pub fn end_to_end(mut self) -> Host {
+        self.is_end_to_end = true;
+        self
     }
 
     fn cluster_name(&self) -> String {
@@ -85,11 +112,26 @@ impl Host {
     }
 
     pub fn finish(&self, mut command: Command, arguments: &[&str]) -> Output {
+        self.may_have_notices.set(true);
+        self.enter(&mut command);
+        command.args(arguments).finish()
+    }
+
+    fn enter(&self, command: &mut Command) {
         command
-            .args(arguments)
             .current_dir(self.folder.path())
-            .env("PATH", &self.path);
-        command.env("XDG_STATE_HOME", self.file("state")).finish()
+            .env("PATH", &self.path)
+            .env("XDG_STATE_HOME", self.file("state"));
+    }
+
+    /// `None` if the row is one for the program.
+    fn ask_library(&self, runbook: &str, task: &Task) -> Option<Output> {
+        self.write("it.runbook", runbook);
+        if self.is_end_to_end || is_one_in(END_TO_END, runbook) {
+            return None;
+        }
+        let start = || LibraryProcess::start(|command| self.enter(command));
+        self.library.borrow_mut().get_or_insert_with(start).ask(task)
     }
 
     /// Runs the statements of a `locally` block; `given` are parameters as `NAME=VALUE`.
@@ -98,7 +140,10 @@ impl Host {
     }
 
     pub fn run_whole(&self, runbook: &str, given: &[&str]) -> Output {
-        self.write("it.runbook", runbook);
+        let task = Task::Run(given.iter().map(|&it| it.to_owned()).collect());
+        if let Some(ran) = self.ask_library(runbook, &task) {
+            return ran;
+        }
         self.remove_notices();
         let mut arguments = vec!["run", "it.runbook"];
         arguments.extend(given.iter().flat_map(|it| ["--set", it]));
@@ -109,21 +154,31 @@ impl Host {
         self.run_with("", block, &[])
     }
 
+    pub fn check(&self, runbook: &str) -> Output {
+        self.ask_library(runbook, &Task::Check)
+            .unwrap_or_else(|| self.finish(program(), &["check", "it.runbook"]))
+    }
+
     /// The codes that `check` reports.
     pub fn findings(&self, block: &str) -> Vec<String> {
         self.findings_of_whole(&format!("locally <\n{block}\n>\n"))
     }
 
     pub fn findings_of_whole(&self, runbook: &str) -> Vec<String> {
-        self.write("it.runbook", runbook);
-        let checked = self.finish(program(), &["check", "it.runbook", "--format", "json"]);
-        let code = regex::Regex::new(r#""code": ?"\w+::(\w+)""#).expect("it is a pattern");
+        static CODE: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r#""code": ?"\w+::(\w+)""#).expect("it is a pattern"));
+        let checked = self
+            .ask_library(runbook, &Task::CheckAsJson)
+            .unwrap_or_else(|| self.finish(program(), &["check", "it.runbook", "--format", "json"]));
         let text = String::from_utf8_lossy(&checked.stdout).into_owned();
-        code.captures_iter(&text).map(|it| it[1].to_owned()).collect()
+        CODE.captures_iter(&text).map(|it| it[1].to_owned()).collect()
     }
 
     /// Each run lists `/var/tmp` and reads the notices of its cluster, so those of earlier cases would slow it.
     fn remove_notices(&self) {
+        if !self.may_have_notices.take() {
+            return;
+        }
         let start = format!("quorate-run-{}@", self.cluster_name());
         for entry in fs::read_dir("/var/tmp").into_iter().flatten().flatten() {
             if entry.file_name().to_string_lossy().starts_with(&start) {

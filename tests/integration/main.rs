@@ -25,3 +25,7 @@ mod simulator;
 mod support;
 mod syntax;
 mod value;
+
+/// That of the program: the library makes and drops small values all the time.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -131,15 +131,18 @@ pub fn path_without_ports() -> String {
 
 /// Whether a case of an exhaustive sweep is tried. With a seed in `QUORATE_SAMPLE`, about one in four is.
 pub fn is_sampled(case: impl std::fmt::Display) -> bool {
-    let Ok(seed) = std::env::var(SAMPLE) else {
-        return true;
-    };
+    is_full() || is_one_in(4, case)
+}
+
+/// Whether a case is among the one in `count` that the seed chooses, also where no seed is set.
+pub fn is_one_in(count: u8, case: impl std::fmt::Display) -> bool {
+    let seed = std::env::var(SAMPLE).unwrap_or_default();
     // The same name must be chosen in every checkout.
     let name = format!("{seed} {case}").replace(&root().display().to_string(), "");
     let number = name
         .bytes()
         .fold(0_u64, |sum, byte| sum.wrapping_mul(31).wrapping_add(byte.into()));
-    fastrand::Rng::with_seed(number).u8(..4) == 0
+    fastrand::Rng::with_seed(number).u8(..count) == 0
 }
 
 pub fn is_full() -> bool {

@@ -195,10 +195,15 @@ fn assert_done_once(place: &Place, what: &str) {
     assert!(!log.contains("undone"), "{what}: {log}");
 }
 
+/// A sample of the numbers of events. Every seed chooses `late`, which shows that the run has that many.
+fn kill_points(late: usize) -> impl Iterator<Item = usize> {
+    (1..).filter(move |it| *it == late || crate::support::is_sampled(it))
+}
+
 #[test]
 fn a_killed_process_is_taken_up_where_it_was() {
     let mut tried = 0;
-    for count in (1..).filter(|it| crate::support::is_sampled(it)) {
+    for count in kill_points(21) {
         let place = Place::new(DRILL);
         if !place.run_until(count) {
             break;
@@ -238,7 +243,7 @@ fn a_killed_page_shows_each_heading_once() {
         "(a.md#finish)",
     ];
     let mut tried = 0;
-    for count in (1..).filter(|it| crate::support::is_sampled(it)) {
+    for count in kill_points(11) {
         let place = Place::with_file("a.md", &page);
         if !place.run_until(count) {
             break;

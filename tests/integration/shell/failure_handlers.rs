@@ -43,8 +43,7 @@ fn check_warns_of_exactly_the_handlers_that_hide_their_failure() {
     {
         let code = format!("set -e; {code}");
         let is_hidden = host.finish(Command::new("bash"), &["-c", &code]).status.success();
-        host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
-        let checked = host.finish(program(), &["check", "it.runbook"]);
+        let checked = host.check(&format!("on a < run {} >", quoted(&code)));
         if told(&checked).contains("check::lost_status") != is_hidden {
             wrong.push((code, is_hidden));
         }
@@ -61,7 +60,7 @@ fn answer_on_standard_error_is_shown() {
         ("require (succeeds ASK)", false),
     ] {
         let block = block.replace("ASK", "\"expr 70000 + 1 >&2\"");
-        let ran = Host::new("dash").run_with("", &block, &[]);
+        let ran = Host::new("dash").end_to_end().run(&block);
         assert!(ran.status.success(), "{}", told(&ran));
         assert_eq!(told(&ran).contains("70001"), is_shown, "{block}");
     }
@@ -99,8 +98,7 @@ fn check_warns_of_exactly_the_pipes_that_cut_a_change_short() {
                 .finish(Command::new("bash"), &["-c", &trial])
                 .status
                 .success();
-            host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
-            let checked = host.finish(program(), &["check", "it.runbook"]);
+            let checked = host.check(&format!("on a < run {} >", quoted(&code)));
             if told(&checked).contains("check::misleading") != is_cut {
                 wrong.push((code, is_cut));
             }
@@ -268,8 +266,7 @@ fn check_warns_of_exactly_the_saved_statuses_that_are_lost() {
                 frame.replace("TURN", turn)
             );
             let is_lost = host.finish(Command::new("bash"), &["-c", &code]).status.success();
-            host.write("it.runbook", &format!("on a < run {} >", quoted(&code)));
-            let checked = host.finish(program(), &["check", "it.runbook"]);
+            let checked = host.check(&format!("on a < run {} >", quoted(&code)));
             assert_eq!(told(&checked).contains("check::lost_status"), is_lost, "{code}");
         }
     }
@@ -366,8 +363,7 @@ fn check_warns_of_statuses_lost_in_blocks_and_helpers() {
         ],
     ] {
         let warned = pair.map(|code| {
-            host.write("it.runbook", &format!("on a < run {} >", quoted(code)));
-            let checked = host.finish(program(), &["check", "it.runbook"]);
+            let checked = host.check(&format!("on a < run {} >", quoted(code)));
             assert!(checked.status.success(), "{}", told(&checked));
             told(&checked).contains("check::lost_status")
         });

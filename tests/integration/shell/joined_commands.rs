@@ -60,7 +60,7 @@ fn refusal_of_sudo_in_a_value_is_no_answer() {
 
 #[test]
 fn run_reports_a_command_without_its_checks() {
-    let host = Host::new("dash");
+    let host = Host::new("dash").end_to_end();
     for code in [
         "fails %v | cat",
         "[[ -d . ]] && fails %v",

@@ -3,7 +3,6 @@
 use std::process::Command;
 
 use crate::local_host::{Host, told};
-use crate::support::program;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Outcome {
@@ -281,7 +280,7 @@ fn measured_order_is_kept_or_reported() {
 
 #[test]
 fn error_behind_a_no_is_shown() {
-    let host = Host::new("dash");
+    let host = Host::new("dash").end_to_end();
     for block in [
         r#"require (not (succeeds "ASK"))"#,
         r#"run "ASK || save 1""#,
@@ -344,7 +343,7 @@ fn command_that_expects_an_odd_value_passes_in_silence() {
 
 #[test]
 fn trace_of_a_successful_step_is_not_shown() {
-    let host = Host::new("dash");
+    let host = Host::new("dash").end_to_end();
     host.write("settings", "TOKEN=hunter2x\n");
     let ran = host.run("run 'set -ex; . ./settings; fails || save $TOKEN'");
     assert!(
@@ -413,7 +412,7 @@ fn secret_that_would_break_its_line_is_reported_and_not_shown() {
 
 #[test]
 fn harmless_complaint_of_one_host_hides_no_other() {
-    let host = Host::new("dash");
+    let host = Host::new("dash").end_to_end();
     for (node, text) in [("a", "deprecated"), ("b", "corrupt"), ("c", "deprecated")] {
         host.write(node, text);
     }
@@ -761,8 +760,8 @@ fn only_the_misleading_twin_draws_a_warning() {
         ),
     ] {
         let is_clean = [misleading, fine].map(|it| {
-            let findings = host.findings_of_whole(&runbook.replace('%', it));
-            let checked = host.finish(program(), &["check", "it.runbook"]);
+            let runbook = runbook.replace('%', it);
+            let (findings, checked) = (host.findings_of_whole(&runbook), host.check(&runbook));
             assert!(checked.status.success(), "{}", told(&checked));
             findings.is_empty()
         });
