@@ -14,11 +14,12 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+use quorate::driver::{ConnectionOptions, Setting};
 use quorate::journal::{Event, Journal, Opening, Recorder, RunJournal};
 use quorate::plan::Plan;
-use quorate::project::{ConnectionOptions, InventoryChoice, Project, Setting};
+use quorate::project::{InventoryChoice, Project};
 use quorate::run::{JournalOptions, RunOptions, RunOutcome, run_journaled};
-use quorate::transport::simulated::SimulatedCluster;
+use quorate::simulator::SimulatedCluster;
 use quorate::transport::{Answers, Io, Terminal};
 use server::Server;
 

@@ -8,8 +8,9 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use quorate::driver::RehearsalOptions;
 use quorate::plan::Plan;
-use quorate::project::{InventoryChoice, Project, RehearsalOptions};
+use quorate::project::{InventoryChoice, Project};
 use quorate::rehearsal::{Effort, Rehearsal};
 
 /// The same as in `quorate` itself.

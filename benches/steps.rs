@@ -8,7 +8,7 @@ use criterion::{Criterion, criterion_group, criterion_main};
 use quorate::journal::{Event, Recorder};
 use quorate::plan::Plan;
 use quorate::run::{RunOptions, run_plan};
-use quorate::transport::simulated::{Shape, SimulatedCluster};
+use quorate::simulator::{Shape, SimulatedCluster};
 use quorate::transport::{Answers, InTurn, Io, Terminal, TerminalPerson};
 
 /// How many times the steps of a case stand in its script.

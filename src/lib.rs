@@ -30,11 +30,11 @@ mod complete;
 #[doc(hidden)]
 pub mod diagnostic;
 mod diff;
-mod driver;
+#[doc(hidden)]
+pub mod driver;
 #[doc(hidden)]
 pub mod evaluate;
-#[doc(hidden)]
-pub mod guard;
+mod guard;
 #[doc(hidden)]
 pub mod inventory;
 #[doc(hidden)]
@@ -43,20 +43,18 @@ mod lazy_regex;
 #[doc(hidden)]
 pub mod library;
 mod listing;
-#[doc(hidden)]
-pub mod lock;
-#[doc(hidden)]
-pub mod lsp;
+mod lock;
+mod lsp;
 mod messages;
 #[doc(hidden)]
 pub mod plan;
-mod preview;
+#[doc(hidden)]
+pub mod preview;
 #[doc(hidden)]
 pub mod project;
 #[doc(hidden)]
 pub mod rehearsal;
-#[doc(hidden)]
-pub mod repl;
+mod repl;
 #[doc(hidden)]
 pub mod report;
 #[doc(hidden)]

@@ -13,7 +13,8 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use quorate::project::{InventoryChoice, Project, RehearsalOptions};
+use quorate::driver::RehearsalOptions;
+use quorate::project::{InventoryChoice, Project};
 use quorate::rehearsal::Effort;
 
 use mutants::{MODULE, Trial, find_mutants, leave_out, read_lines, read_trials};

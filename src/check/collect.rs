@@ -174,7 +174,6 @@ fn collect_module(module: &Module, is_main: bool, declared: &mut Declared, findi
             }
             Statement::Let { name, value } if !is_main => {
                 let constant = Constant {
-                    name: name.node.clone(),
                     module: module.name.clone(),
                     value: (**value).clone(),
                     kind: Type::Any,

@@ -33,24 +33,6 @@ pub(super) enum Purpose {
 }
 
 impl Program {
-    /// What is wrong with a command that is given for a parameter; it stands at `base` of the sources.
-    ///
-    /// The same is said of a command text in a script.
-    pub fn check_given_command(
-        &self,
-        parameter: &str,
-        text: &str,
-        base: u32,
-        inventory: &Inventory,
-    ) -> Vec<CheckError> {
-        let judged = self.judge_given(parameter, text, base, inventory).into_iter();
-        let errors = judged.filter_map(|finding| match finding {
-            Judged::Finding(finding) | Judged::UnlessDown(_, finding) => Some(finding),
-            Judged::Warning(_) | Judged::Shell(_) => None,
-        });
-        errors.collect()
-    }
-
     /// The same, with the warnings.
     pub(crate) fn report_given_command(
         &self,

@@ -26,7 +26,7 @@ pub struct LateFinding {
 impl Program {
     /// What a command does with its values that its text in the script does not show: it changes something although
     /// it only looks, or it bypasses the guards of a service.
-    pub fn judge_values(&self, text: &str, acts: bool, inventory: &Inventory) -> Option<LateFinding> {
+    pub(crate) fn judge_values(&self, text: &str, acts: bool, inventory: &Inventory) -> Option<LateFinding> {
         self.judge_values_given(text, acts, inventory, |_| false)
     }
 

@@ -95,24 +95,21 @@ mod value_source;
 mod verdicts;
 mod visibility;
 
-pub use crate::shell::{CarriedOut, find_carried_out, find_power_command, is_harmless, is_harmless_text};
-pub use error::{
-    CheckError, CommandError, EffectError, NameError, NodeError, SafetyError, ServiceError, TypeError,
-    UseError,
-};
+pub(crate) use error::UseError;
 pub(crate) use mode::named_argument;
-pub use model::{CommandPattern, ModelDefinition};
+pub(crate) use model::ModelDefinition;
 pub use module::Module;
 pub(crate) use origin::Origin;
 pub(crate) use pattern::meet;
-pub use program::{
-    Constant, FactDefinition, GuardDefinition, Members, Membership, Need, ParameterDefinition, Program,
+pub(crate) use program::{
+    FactDefinition, GuardDefinition, Members, Membership, Need, ParameterDefinition, Program,
     ServiceDefinition, VerbDefinition,
 };
-pub use reading::{NamedValue, Reading, Reference};
+pub(crate) use reading::{Reading, Reference};
 pub(crate) use scope::{KnownValue, KnownValues};
 pub(crate) use settings::{UnitDefinition, is_setting_statement};
-pub use uses::{Use, find_uses};
+pub(crate) use uses::Use;
+pub use uses::find_uses;
 
 use std::sync::Arc;
 
@@ -140,7 +137,7 @@ pub fn check_scripts(
 }
 
 /// The same, for who also wants to know what the names mean, as an editor does while somebody types.
-pub fn read_scripts(
+pub(crate) fn read_scripts(
     modules: &[Module],
     main: &Module,
     inventory: &Inventory,
@@ -156,20 +153,6 @@ pub fn read_scripts(
     }
     let declared = collect::collect_declarations(modules, main, inventory, &mut findings);
     check_declared(modules, main, Extent::Whole, inventory, declared, &mut findings)
-}
-
-/// Checks a line of a session together with all modules, and with what the session has declared.
-///
-/// `earlier` are the names that earlier lines gave to values; the line may give them anew. What a
-/// line leaves unused, or leaves stopped, is for later lines. See [`check_scripts`] for the rest.
-pub fn check_line(
-    modules: &[Module],
-    line: &Module,
-    earlier: &[(String, Type)],
-    inventory: &Inventory,
-    problems: &mut Problems,
-) -> Option<Program> {
-    check_next_line(modules, line, (earlier, KnownValues::new()), inventory, problems)
 }
 
 /// The same, with what the checks of earlier lines have found out about their values.

@@ -399,8 +399,6 @@ pub struct Membership {
 /// A constant of a module.
 #[derive(Debug, Clone)]
 pub struct Constant {
-    /// Its name.
-    pub name: String,
     /// The module whose names its value sees.
     pub module: String,
     /// What it is.
@@ -486,12 +484,12 @@ impl Program {
     }
 
     /// The verb called `name` as seen from `module`.
-    pub fn verb(&self, module: &str, name: &str) -> Option<&Arc<VerbDefinition>> {
+    pub(crate) fn verb(&self, module: &str, name: &str) -> Option<&Arc<VerbDefinition>> {
         look_up(&self.verbs, module, name)
     }
 
     /// The constant called `name` as seen from `module`.
-    pub fn constant(&self, module: &str, name: &str) -> Option<&Arc<Constant>> {
+    pub(crate) fn constant(&self, module: &str, name: &str) -> Option<&Arc<Constant>> {
         look_up(&self.constants, module, name)
     }
 
@@ -504,7 +502,7 @@ impl Program {
     }
 
     /// All services, each once, in order of their names.
-    pub fn all_services(&self) -> Vec<&Arc<ServiceDefinition>> {
+    pub(crate) fn all_services(&self) -> Vec<&Arc<ServiceDefinition>> {
         all(&self.sorted.services, &self.services, |it| (&it.name, &it.module))
     }
 
@@ -515,7 +513,7 @@ impl Program {
 
     /// The group that truly holds the members of a service. Of the inventory's own system that is the one which
     /// its module names, whatever a script says that stands for it.
-    pub fn real_group<'a>(&'a self, service: &'a ServiceDefinition, inventory: &Inventory) -> &'a str {
+    pub(crate) fn real_group<'a>(&'a self, service: &'a ServiceDefinition, inventory: &Inventory) -> &'a str {
         let names = self.groups.get(&service.module).into_iter().flatten();
         let mut own = names
             .filter(|(_, given)| **given == service.group)
@@ -531,17 +529,17 @@ impl Program {
     }
 
     /// All guards, each once, in order of their names.
-    pub fn all_guards(&self) -> Vec<&Arc<GuardDefinition>> {
+    pub(crate) fn all_guards(&self) -> Vec<&Arc<GuardDefinition>> {
         all(&self.sorted.guards, &self.guards, |it| (&it.name, &it.module))
     }
 
     /// All facts, each once, in order of their names.
-    pub fn all_facts(&self) -> Vec<&Arc<FactDefinition>> {
+    pub(crate) fn all_facts(&self) -> Vec<&Arc<FactDefinition>> {
         all(&self.sorted.facts, &self.facts, |it| (&it.name, &it.module))
     }
 
     /// All verbs, each once, in order of their names.
-    pub fn all_verbs(&self) -> Vec<&Arc<VerbDefinition>> {
+    pub(crate) fn all_verbs(&self) -> Vec<&Arc<VerbDefinition>> {
         all(&self.sorted.verbs, &self.verbs, |it| (&it.name, &it.module))
     }
 }

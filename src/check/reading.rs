@@ -53,12 +53,12 @@ impl Reading {
     }
 
     /// The program, if names and types are sound.
-    pub fn into_program(self) -> Option<Program> {
+    pub(crate) fn into_program(self) -> Option<Program> {
         self.is_sound.then(|| Arc::unwrap_or_clone(self.names))
     }
 
     /// Whether names and types are sound.
-    pub fn is_sound(&self) -> bool {
+    pub(crate) fn is_sound(&self) -> bool {
         self.is_sound
     }
 
@@ -68,7 +68,7 @@ impl Reading {
     }
 
     /// All uses of names, by place.
-    pub fn references(&self) -> &[Reference] {
+    pub(crate) fn references(&self) -> &[Reference] {
         &self.seen.references
     }
 

@@ -256,7 +256,7 @@ fn read_clause(
 
 impl ServiceDefinition {
     /// Whether its members alone tell that one of them is gone, and no `after stop` does.
-    pub fn tells_who_is_gone(&self) -> bool {
+    pub(crate) fn tells_who_is_gone(&self) -> bool {
         let shows_who_is_up = self
             .members
             .as_ref()

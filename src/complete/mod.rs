@@ -5,5 +5,5 @@ mod vocabulary;
 pub(crate) mod word;
 
 pub(crate) use secrets::holds_secret;
-pub use vocabulary::{Meaning, MeaningKind, Vocabulary};
-pub use word::complete_word;
+pub(crate) use vocabulary::{Meaning, MeaningKind, Vocabulary};
+pub(crate) use word::complete_word;

@@ -376,7 +376,7 @@ pub(crate) mod tests {
     use crate::transport::Terminal;
 
     /// The names of the built-in simulated cluster.
-    pub fn vocabulary() -> Vocabulary {
+    pub(crate) fn vocabulary() -> Vocabulary {
         let options = SessionOptions {
             connection: ConnectionOptions::default(),
             terminal: Terminal::new(None),

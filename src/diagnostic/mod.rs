@@ -11,10 +11,12 @@ mod span;
 mod suggest;
 pub(crate) mod text;
 
-pub use problems::{Meant, Problem, Problems};
-pub use render::{Style, render_json, render_problem, render_problems};
-pub use screen::keep_on_one_row;
-pub use source_map::{SourceFile, SourceLocation, SourceMap};
+pub(crate) use problems::Meant;
+pub use problems::{Problem, Problems};
+pub use render::{Style, render_problems};
+pub(crate) use render::{render_json, render_problem};
+pub(crate) use screen::keep_on_one_row;
+pub use source_map::SourceMap;
+pub(crate) use source_map::{SourceFile, SourceLocation};
 pub use span::{Span, Spanned};
-pub(crate) use suggest::corrected_line;
-pub use suggest::nearest;
+pub(crate) use suggest::{corrected_line, nearest};

@@ -99,7 +99,11 @@ impl Problems {
     }
 
     /// Adds a finding about a name, and the name that was meant.
-    pub fn push_meant(&mut self, finding: impl Diagnostic + Send + Sync + 'static, meant: Option<Meant>) {
+    pub(crate) fn push_meant(
+        &mut self,
+        finding: impl Diagnostic + Send + Sync + 'static,
+        meant: Option<Meant>,
+    ) {
         self.found.push(Problem {
             meant,
             ..Problem::new(finding)
@@ -107,7 +111,7 @@ impl Problems {
     }
 
     /// Adds a finding that more text could repair.
-    pub fn push_incomplete(&mut self, finding: impl Diagnostic + Send + Sync + 'static) {
+    pub(crate) fn push_incomplete(&mut self, finding: impl Diagnostic + Send + Sync + 'static) {
         self.found.push(Problem {
             incomplete: true,
             ..Problem::new(finding)

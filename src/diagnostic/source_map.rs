@@ -42,7 +42,7 @@ impl SourceFile {
     }
 
     /// The byte at which the text begins.
-    pub fn base(&self) -> u32 {
+    pub(crate) fn base(&self) -> u32 {
         self.base
     }
 
@@ -79,7 +79,7 @@ impl SourceMap {
     }
 
     /// Adds a text that has the same place in every map, far behind all others.
-    pub fn add_shared(&mut self, file: &SourceFile) {
+    pub(crate) fn add_shared(&mut self, file: &SourceFile) {
         if !self.by_base.contains_key(&file.base) {
             self.insert(file.clone());
         }

@@ -29,7 +29,7 @@ pub(super) async fn leave_word(transport: &SshTransport, inventory: &Inventory, 
 
 impl Project {
     /// Who has brought a run that was exported to a good end, and when, as far as the nodes of the cluster know.
-    pub fn find_end(&self, run: &str, connection: &ConnectionOptions) -> Option<(String, String)> {
+    pub(crate) fn find_end(&self, run: &str, connection: &ConnectionOptions) -> Option<(String, String)> {
         let (inventory, terminal) = (self.inventory(), Terminal::new(None));
         let runtime = open_runtime().ok()?;
         let tee = Tee::new(None, None, std::iter::empty());

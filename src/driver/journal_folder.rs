@@ -258,23 +258,6 @@ fn make_folder(journal: &Path, folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// All runs in the journal, the oldest first.
-///
-/// # Errors
-///
-/// [`ProjectError`] when they cannot be read.
-pub fn load_accounts() -> Result<Vec<Account>, ProjectError> {
-    let folder = journal_folder()?;
-    let Some(journal) = Journal::open_if_there(&folder)? else {
-        return Ok(Vec::new());
-    };
-    let mut accounts = Vec::new();
-    for run in journal.runs()? {
-        accounts.extend(load_account(&journal, &run)?);
-    }
-    Ok(accounts)
-}
-
 /// A run of the journal; `None` when its first entry is missing.
 ///
 /// # Errors

@@ -43,7 +43,7 @@ impl JournaledRun {
     /// # Errors
     ///
     /// [`ProjectError::NotKept`] when what tells the two apart cannot be kept.
-    pub fn lock_name(&self) -> Result<String, ProjectError> {
+    pub(crate) fn lock_name(&self) -> Result<String, ProjectError> {
         let name = self.name();
         if self.is_sole {
             return Ok(name);
@@ -53,12 +53,12 @@ impl JournaledRun {
     }
 
     /// The name under which this run may still hold the maintenance lock from before it was handed over.
-    pub fn former_lock_name(&self) -> Option<String> {
+    pub(crate) fn former_lock_name(&self) -> Option<String> {
         (!self.is_sole).then(|| self.name())
     }
 
     /// Shows those who watch the run what it waits for a person to say.
-    pub fn question_listener(&self) -> QuestionListener {
+    pub(crate) fn question_listener(&self) -> QuestionListener {
         // It must not keep the run alive.
         let liveness_lock = Rc::downgrade(&self.liveness_lock);
         Rc::new(move |question| {
@@ -111,7 +111,7 @@ impl Project {
     /// # Errors
     ///
     /// [`ProjectError`] when it cannot be opened or written.
-    pub fn begin_journaled(
+    pub(crate) fn begin_journaled(
         &self,
         script: &Path,
         plan: &Plan,
@@ -167,7 +167,7 @@ impl Project {
     /// # Errors
     ///
     /// [`ProjectError`] when it cannot be opened or written.
-    pub fn begin_session(&self) -> Result<JournaledRun, ProjectError> {
+    pub(crate) fn begin_session(&self) -> Result<JournaledRun, ProjectError> {
         self.open_run(Opening {
             title: "session".to_owned(),
             is_session: true,
@@ -195,7 +195,7 @@ impl Project {
     }
 
     /// All texts that the script was read from, the script first. Those of parameters are masked.
-    pub fn texts(&self) -> Vec<(String, String)> {
+    pub(crate) fn texts(&self) -> Vec<(String, String)> {
         let files = self.sources().files();
         let recorded = |name: &str, text: &str| match name.starts_with(PARAMETER_TEXT) {
             true => self.inventory().secrets().masked(text.to_owned()),
@@ -207,7 +207,7 @@ impl Project {
     }
 
     /// The inventory as it was read, so that two of them can be compared line by line.
-    pub fn describe_inventory(&self) -> String {
+    pub(crate) fn describe_inventory(&self) -> String {
         let inventory = self.inventory();
         let mut text = describe_without_secrets(inventory);
         text.push_str(&write_kept_inventory(inventory));

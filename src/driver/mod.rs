@@ -35,23 +35,20 @@ pub(crate) use absence::{PARENT_CLUSTER, find_obstacle, is_interrupted_within, i
 pub(crate) use calendar::{read_until, write_ago, write_in};
 pub(crate) use colleagues::ROLLING_TITLE;
 pub use connection_options::ConnectionOptions;
-pub use interrupted::{Changes, Interrupted};
-pub(crate) use interrupted::{Continuation, ERRAND_TEXT, is_errand};
-pub(crate) use journal_folder::pause_file;
-pub use journal_folder::{
-    LivenessLock, describe_self, export_run, history_file, import_run, journal_folder, load_account,
-    load_accounts, output_folder, verify_journal, write_export, write_now,
+pub(crate) use interrupted::{Continuation, ERRAND_TEXT, Interrupted, is_errand};
+pub(crate) use journal_folder::{
+    LivenessLock, describe_self, export_run, history_file, import_run, journal_folder, output_folder,
+    pause_file, verify_journal, write_export, write_now,
 };
-pub(crate) use journaled_run::absolute_ssh_config;
-pub use journaled_run::{JournaledRun, RunArguments};
-pub use locking::LockOptions;
-pub use marks::StepMark;
-pub use rehearsing::{NOT_SEEN, RehearsalOptions};
-pub use run::ask_person;
-pub(crate) use run::put_question;
+pub(crate) use journaled_run::{JournaledRun, RunArguments, absolute_ssh_config};
+pub(crate) use locking::LockOptions;
+pub(crate) use marks::StepMark;
+pub(crate) use rehearsing::NOT_SEEN;
+pub use rehearsing::RehearsalOptions;
+pub(crate) use run::{ask_person, put_question};
 pub(crate) use run_list::RunList;
 pub use setting::Setting;
-pub use signals::catch_interrupt;
+pub(crate) use signals::catch_interrupt;
 pub(crate) use status::{Status, measure_hosts, measure_simulated};
 pub(crate) use status_text::describe_status;
-pub use watching::{Life, WatchedRun};
+pub(crate) use watching::{Life, WatchedRun};

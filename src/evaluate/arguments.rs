@@ -101,7 +101,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`].
-    pub fn default_value(
+    pub(crate) fn default_value(
         &self,
         frame: &Frame,
         default: &Spanned<Expression>,
@@ -186,7 +186,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// [`EvaluateError::WrongKind`] when it is not of that type.
-    pub fn coerce(&self, value: Value, wanted: &Type, at: Span) -> Result<Value, Stop> {
+    pub(crate) fn coerce(&self, value: Value, wanted: &Type, at: Span) -> Result<Value, Stop> {
         let wrong = |found: &Value| -> Stop {
             EvaluateError::WrongKind {
                 found: format!("`{found}`"),

@@ -14,7 +14,7 @@ impl Context<'_> {
     ///
     /// [`EvaluateError::Arithmetic`] out of range or by zero, [`EvaluateError::WrongKind`] when
     /// the two do not go together.
-    pub fn arithmetic(
+    pub(crate) fn arithmetic(
         &self,
         left: Value,
         operator: ArithmeticOperator,

@@ -17,21 +17,6 @@ use crate::value::{
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
 
 impl Context<'_> {
-    /// Compares two values; what is unknown on either side makes the answer unknown.
-    ///
-    /// # Errors
-    ///
-    /// [`EvaluateError::WrongKind`] when the two cannot be compared so.
-    pub fn compare(
-        &self,
-        left: Value,
-        operator: CompareOperator,
-        right: Value,
-        at: Span,
-    ) -> Result<Truth, Stop> {
-        self.compare_at(&left, operator, &right, Polarity::default(), at)
-    }
-
     /// The same for a comparison that may be a part of a verdict.
     pub(super) fn compare_at(
         &self,

@@ -113,7 +113,12 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`]; also when it is unknown.
-    pub fn sure(&self, frame: &Frame, written: &Spanned<Expression>, what: &str) -> Result<bool, Stop> {
+    pub(crate) fn sure(
+        &self,
+        frame: &Frame,
+        written: &Spanned<Expression>,
+        what: &str,
+    ) -> Result<bool, Stop> {
         match self.truth(frame, written)? {
             Truth::Yes => Ok(true),
             Truth::No => Ok(false),

@@ -64,7 +64,7 @@ impl Groups {
     }
 
     /// The groups that differ from the inventory's, as they are now.
-    pub fn changed(&self) -> impl Iterator<Item = (&str, &NodeSet)> {
+    pub(crate) fn changed(&self) -> impl Iterator<Item = (&str, &NodeSet)> {
         self.changed.iter().map(|(group, nodes)| (group.as_str(), nodes))
     }
 }
@@ -145,7 +145,7 @@ impl Frame {
 
     /// The same place, looking at a row: its columns are names, and it is `$it`.
     #[must_use]
-    pub fn looking_at(&self, row: Arc<Row>) -> Frame {
+    pub(crate) fn looking_at(&self, row: Arc<Row>) -> Frame {
         let mut frame = self.with("it", Value::Row(Arc::clone(&row)));
         frame.row = Some(row);
         frame

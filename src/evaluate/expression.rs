@@ -162,7 +162,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// [`EvaluateError::Unknown`] when it is not.
-    pub fn known(&self, value: Value, what: &str, at: Span) -> Result<Value, Stop> {
+    pub(crate) fn known(&self, value: Value, what: &str, at: Span) -> Result<Value, Stop> {
         match value {
             Value::Unknown(why) => Err(unknown(what, &why, at)),
             value => Ok(value),
@@ -174,7 +174,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// [`EvaluateError::Unknown`] when anything in it is not.
-    pub fn wholly_known(&self, value: Value, what: &str, at: Span) -> Result<Value, Stop> {
+    pub(crate) fn wholly_known(&self, value: Value, what: &str, at: Span) -> Result<Value, Stop> {
         match value.unsure() {
             Some(why) => Err(unknown(what, &why, at)),
             None => Ok(value),
@@ -186,7 +186,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`]; also when it is unknown or of another type.
-    pub fn evaluate_as(
+    pub(crate) fn evaluate_as(
         &self,
         frame: &Frame,
         written: &Spanned<Expression>,

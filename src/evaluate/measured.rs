@@ -175,7 +175,7 @@ impl Measured {
     }
 
     /// The same answers, for facts that are worked out anew: in other circumstances they come to something else.
-    pub fn apart(&self) -> Measured {
+    pub(crate) fn apart(&self) -> Measured {
         Measured {
             replies: self.replies.clone(),
             memo: Rc::clone(&self.memo),
@@ -185,7 +185,7 @@ impl Measured {
     }
 
     /// Nothing measured yet; `answer` is asked for each reply, so that an evaluation never stops for one.
-    pub fn answered_by(answer: impl Fn(&Ask) -> Reply + 'static, memo: &Rc<Memo>) -> Measured {
+    pub(crate) fn answered_by(answer: impl Fn(&Ask) -> Reply + 'static, memo: &Rc<Memo>) -> Measured {
         Measured {
             source: Some(Source(Rc::new(answer))),
             ..Measured::with(memo)
@@ -220,7 +220,7 @@ impl Measured {
     }
 
     /// The answer to a probe, if it is there.
-    pub fn reply(&self, ask: &Ask) -> Option<Rc<Reply>> {
+    pub(crate) fn reply(&self, ask: &Ask) -> Option<Rc<Reply>> {
         let reply = self.answer(ask)?;
         if let Some(asked) = self.asked.borrow_mut().last_mut() {
             asked.asks.push(ask.clone());

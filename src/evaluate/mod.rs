@@ -26,11 +26,11 @@ mod spared;
 mod text;
 mod text_index;
 
-pub use context::{Context, ExecutionTarget, Frame, Groups, Scope};
-pub use describe::{describe, describe_nodes, describe_quantifier};
-pub use error::EvaluateError;
-pub use measured::{Ask, Mask, Measured, Memo, Reply, Stop};
+pub(crate) use context::Scope;
+pub use context::{Context, ExecutionTarget, Frame, Groups};
+pub(crate) use describe::{describe, describe_nodes, describe_quantifier};
+pub(crate) use error::EvaluateError;
+pub(crate) use measured::{Ask, Mask};
+pub use measured::{Measured, Memo, Reply, Stop};
 pub(crate) use polarity::Polarity;
-pub(crate) use probe::error_summary;
-pub use probe::gather;
-pub use text::command_words;
+pub(crate) use probe::{error_summary, gather};

@@ -14,7 +14,12 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`].
-    pub fn pipe(&self, frame: &Frame, value: Value, filters: &[Spanned<FilterCall>]) -> Result<Value, Stop> {
+    pub(crate) fn pipe(
+        &self,
+        frame: &Frame,
+        value: Value,
+        filters: &[Spanned<FilterCall>],
+    ) -> Result<Value, Stop> {
         let mut value = value;
         for chain in filters.chunk_by(|one, two| one.node.is_pure() && two.node.is_pure()) {
             let apply = |value| {

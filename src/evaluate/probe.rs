@@ -192,7 +192,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`].
-    pub fn accepted(
+    pub(crate) fn accepted(
         &self,
         frame: &Frame,
         named: &[(Spanned<String>, Spanned<Expression>)],

@@ -30,7 +30,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`].
-    pub fn text_with_gaps(&self, frame: &Frame, template: &Template) -> Result<String, Stop> {
+    pub(crate) fn text_with_gaps(&self, frame: &Frame, template: &Template) -> Result<String, Stop> {
         let mut text = String::new();
         for part in &template.parts {
             match &part.node {
@@ -182,7 +182,7 @@ impl Context<'_> {
     /// # Errors
     ///
     /// As [`Context::evaluate`]; also when a value is unknown or a secret.
-    pub fn command_line(&self, frame: &Frame, template: &Template) -> Result<CommandLine, Stop> {
+    pub(crate) fn command_line(&self, frame: &Frame, template: &Template) -> Result<CommandLine, Stop> {
         let (mut text, mut has_given_pipe, mut has_given_command) = (String::new(), false, false);
         let mut echo = Echo::Own;
         for part in &template.parts {

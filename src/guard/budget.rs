@@ -41,12 +41,12 @@ pub(crate) struct Member {
 
 impl Loss {
     /// Whether the role survives it.
-    pub fn is_allowed(&self) -> bool {
+    pub(crate) fn is_allowed(&self) -> bool {
         self.away <= self.may_be_away
     }
 
     /// How many must stay.
-    pub fn must_stay(&self) -> usize {
+    pub(crate) fn must_stay(&self) -> usize {
         self.members.saturating_sub(self.may_be_away)
     }
 }

@@ -7,7 +7,6 @@ mod budget;
 mod holding;
 mod verdict;
 
-pub(crate) use budget::Member;
-pub use budget::{Budget, Loss};
-pub use holding::{Holding, Look};
-pub use verdict::Verdict;
+pub(crate) use budget::{Budget, Loss, Member};
+pub(crate) use holding::{Holding, Look};
+pub(crate) use verdict::Verdict;

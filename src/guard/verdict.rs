@@ -13,7 +13,7 @@ pub struct Verdict {
 
 impl Verdict {
     /// It holds.
-    pub fn yes() -> Verdict {
+    pub(crate) fn yes() -> Verdict {
         Verdict {
             truth: Truth::Yes,
             reason: String::new(),
@@ -22,7 +22,7 @@ impl Verdict {
     }
 
     /// It does not hold, and why.
-    pub fn no(reason: impl Into<String>) -> Verdict {
+    pub(crate) fn no(reason: impl Into<String>) -> Verdict {
         Verdict {
             truth: Truth::No,
             reason: reason.into(),
@@ -31,7 +31,7 @@ impl Verdict {
     }
 
     /// It cannot be measured, and why.
-    pub fn unknown(reason: impl Into<String>) -> Verdict {
+    pub(crate) fn unknown(reason: impl Into<String>) -> Verdict {
         let reason = reason.into();
         Verdict {
             truth: Truth::Unknown(reason.as_str().into()),

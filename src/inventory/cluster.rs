@@ -63,9 +63,9 @@ pub struct SshSettings {
 
 impl SshSettings {
     /// How long a connection may take where nobody says how long.
-    pub const CONNECT_LIMIT: Duration = Duration::from_secs(10);
+    pub(crate) const CONNECT_LIMIT: Duration = Duration::from_secs(10);
     /// How long a host may be silent until it is asked whether it lives, where nobody says how long.
-    pub const ALIVE_INTERVAL: Duration = Duration::from_secs(15);
+    pub(crate) const ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 }
 
 impl Inventory {
@@ -169,13 +169,6 @@ impl Inventory {
         &self.excluded
     }
 
-    /// Gives a group another name, which no group has yet.
-    pub fn name_again(&mut self, name: &str, group: &str) {
-        if let Some(set) = self.group(group).cloned() {
-            self.add_group(name, set);
-        }
-    }
-
     /// Adds a group, unless one has that name.
     pub(crate) fn add_group(&mut self, name: &str, nodes: NodeSet) {
         self.groups.entry(name.to_owned()).or_insert(nodes);
@@ -187,7 +180,7 @@ impl Inventory {
 
     /// The nodes that `@name` means in a written set: a group's, with `*` those of all nodes, and with
     /// `source:*` those of all groups of a source.
-    pub fn named_set(&self, name: &str) -> Option<NodeSet> {
+    pub(crate) fn named_set(&self, name: &str) -> Option<NodeSet> {
         let Some(source) = name
             .strip_suffix('*')
             .filter(|source| source.is_empty() || source.ends_with(':'))
@@ -204,7 +197,7 @@ impl Inventory {
     }
 
     /// The names of all groups.
-    pub fn group_names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn group_names(&self) -> impl Iterator<Item = &str> {
         self.groups.keys().map(String::as_str)
     }
 
@@ -259,7 +252,7 @@ impl Inventory {
     }
 
     /// The names under which something is known of any node.
-    pub fn variable_names(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn variable_names(&self) -> impl Iterator<Item = &str> {
         self.layers.names()
     }
 
@@ -277,7 +270,7 @@ impl Inventory {
 
     /// Parts `nodes` by what they have as `variable`, in the order of their first nodes: the
     /// racks of `by rack`. A node without it is a domain of its own, called as the node is.
-    pub fn domains(&self, nodes: &NodeSet, variable: &str) -> Vec<(String, NodeSet)> {
+    pub(crate) fn domains(&self, nodes: &NodeSet, variable: &str) -> Vec<(String, NodeSet)> {
         let mut domains: Vec<(String, Vec<NodeName>)> = Vec::new();
         let mut known: HashMap<&str, usize> = HashMap::new();
         for node in nodes {

@@ -43,7 +43,7 @@ impl Default for LockSettings {
 
 impl Inventory {
     /// The nodes that hold the maintenance lock: always the same ones, whatever a run is limited to.
-    pub fn lock_nodes(&self) -> Vec<NodeName> {
+    pub(crate) fn lock_nodes(&self) -> Vec<NodeName> {
         match self.group(LOCK_GROUP).filter(|nodes| nodes.first().is_some()) {
             Some(nodes) => nodes.iter().cloned().collect(),
             None => self

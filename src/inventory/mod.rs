@@ -22,23 +22,24 @@ mod written;
 pub(crate) use absence::{
     Absence, Absences, BACK, Errand, LEAVING, OUT, PARKED, STAND_IN, UNKNOWN, recorded_address,
 };
-pub(crate) use cluster::OUTSIDE_LIMIT;
-pub use cluster::{ALL_NODES, Inventory, SshSettings};
+pub(crate) use cluster::{ALL_NODES, OUTSIDE_LIMIT};
+pub use cluster::{Inventory, SshSettings};
 pub(crate) use declared::{DeclaredService, HOST_MARK, read_declared_command};
-pub(crate) use describe::describe_without_secrets;
-pub use describe::{describe_inventory, write_inventory, write_kept_inventory};
-pub use error::InventoryError;
+pub use describe::write_inventory;
+pub(crate) use describe::{describe_inventory, describe_without_secrets, write_kept_inventory};
+pub(crate) use error::InventoryError;
 pub(crate) use installation::{
     GivenSetting, Installation, MEMBER_NAME, NodeSecret, SecretSource, SettingValue, secret_variable,
 };
-pub use lock::{LOCK_GROUP, LockSettings};
+pub(crate) use lock::{LOCK_GROUP, LockSettings};
 pub(crate) use misplaced::misplaced_systems;
-pub use node::{Login, Node, NodeName, forget_node, name_node};
+pub use node::{Node, NodeName};
+pub(crate) use node::{forget_node, name_node};
 pub use nodeset::NodeSet;
 pub(crate) use parts::describe_parts;
-pub use read::{Found, Surroundings, read_inventory, read_inventory_at};
+pub use read::read_inventory;
+pub(crate) use read::{Found, Surroundings, read_inventory_at};
 pub(crate) use secrets::{InventorySecrets, MASK, form_of, old_name};
-pub(crate) use variables::keep_variables_shared;
-pub(crate) use variables::{plain_name, written_name};
+pub(crate) use variables::{keep_variables_shared, plain_name, written_name};
 pub(crate) use wildcard::{Wildcard, matches_glob, matches_pattern, patterns_overlap, read_glob};
-pub use written::{Names, ReadSet};
+pub(crate) use written::{Names, ReadSet};

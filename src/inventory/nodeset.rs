@@ -27,7 +27,7 @@ impl NodeSet {
     /// # Errors
     ///
     /// As [`ReadSet::read`], which says how it is written.
-    pub fn expand_with(
+    pub(crate) fn expand_with(
         text: &str,
         groups: &dyn Fn(&str) -> Option<NodeSet>,
     ) -> Result<NodeSet, InventoryError> {
@@ -63,7 +63,7 @@ impl NodeSet {
     }
 
     /// Adds all nodes of another set. Unlike [`NodeSet::union`] it does not copy this set, so it suits loops.
-    pub fn insert_all(&mut self, other: &NodeSet) {
+    pub(crate) fn insert_all(&mut self, other: &NodeSet) {
         match other.len() < self.len() {
             true => other.iter().for_each(|node| self.insert(node.clone())),
             false => *self = self.union(other),
@@ -72,7 +72,7 @@ impl NodeSet {
 
     /// The same by value, for folds.
     #[must_use]
-    pub fn with_all(mut self, other: &NodeSet) -> NodeSet {
+    pub(crate) fn with_all(mut self, other: &NodeSet) -> NodeSet {
         self.insert_all(other);
         self
     }
@@ -90,7 +90,7 @@ impl NodeSet {
     }
 
     /// Whether each of its nodes is in `other`.
-    pub fn is_within(&self, other: &NodeSet) -> bool {
+    pub(crate) fn is_within(&self, other: &NodeSet) -> bool {
         Arc::ptr_eq(&self.0, &other.0) || self.0.is_subset(&other.0)
     }
 
@@ -105,7 +105,7 @@ impl NodeSet {
     }
 
     /// All of both.
-    pub fn union(&self, other: &NodeSet) -> NodeSet {
+    pub(crate) fn union(&self, other: &NodeSet) -> NodeSet {
         if other.is_empty() || Arc::ptr_eq(&self.0, &other.0) {
             return self.clone();
         }
@@ -124,7 +124,7 @@ impl NodeSet {
     }
 
     /// Those in both.
-    pub fn intersection(&self, other: &NodeSet) -> NodeSet {
+    pub(crate) fn intersection(&self, other: &NodeSet) -> NodeSet {
         if Arc::ptr_eq(&self.0, &other.0) {
             return self.clone();
         }

@@ -79,7 +79,7 @@ impl Inventory {
     /// # Errors
     ///
     /// As [`ReadSet::read`].
-    pub fn read_set(
+    pub(crate) fn read_set(
         &self,
         text: &str,
         groups: &dyn Fn(&str) -> Option<NodeSet>,

@@ -94,7 +94,7 @@ impl Account {
     }
 
     /// Whether `quorate resume` can go on with it.
-    pub fn is_resumable(&self) -> bool {
+    pub(crate) fn is_resumable(&self) -> bool {
         self.is_unfinished() && self.is_current_revision()
     }
 
@@ -119,7 +119,7 @@ impl Account {
     }
 
     /// Whether it found the cluster locked, and so never began.
-    pub fn was_locked_out(&self) -> bool {
+    pub(crate) fn was_locked_out(&self) -> bool {
         matches!(self.state, RunState::Ended { exit_code: 7, .. }) && !self.has_changed()
     }
 
@@ -136,7 +136,7 @@ impl Account {
     }
 
     /// The acts of which nobody knows whether they were done.
-    pub fn open_acts(&self) -> Vec<OpenAct> {
+    pub(crate) fn open_acts(&self) -> Vec<OpenAct> {
         RunHistory::read(self.entries.iter().map(|(_, entry)| entry)).open_acts()
     }
 }

@@ -20,7 +20,7 @@ pub struct Event {
 
 impl Event {
     /// The same without what hosts printed, for those who keep many.
-    pub fn without_output(&self) -> Event {
+    pub(crate) fn without_output(&self) -> Event {
         let mut event = self.clone();
         if let EventKind::StepEnded { output, errors, .. } = &mut event.what {
             output.clear();
@@ -62,7 +62,7 @@ impl<S> EventKind<S> {
 
 impl StepPlace {
     /// The place of what belongs to a node, and to no step.
-    pub fn of_node(node: NodeName) -> StepPlace {
+    pub(crate) fn of_node(node: NodeName) -> StepPlace {
         StepPlace {
             step: NO_STEP,
             span: Span::default(),

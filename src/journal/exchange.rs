@@ -36,7 +36,7 @@ impl Journal {
     /// # Errors
     ///
     /// [`JournalError::Damaged`] when it cannot be read, or was altered.
-    pub fn export(&self, run: &str) -> Result<String, JournalError> {
+    pub(crate) fn export(&self, run: &str) -> Result<String, JournalError> {
         let bodies = self
             .bodies(run)
             .map_err(|error| self.damaged(&describe(&error)))?;
@@ -69,7 +69,7 @@ impl Journal {
     ///
     /// [`JournalError::NotTakenIn`] when the text is none of a run, was altered, or the run went on
     /// here in another way.
-    pub fn import(&self, text: &str) -> Result<String, JournalError> {
+    pub(crate) fn import(&self, text: &str) -> Result<String, JournalError> {
         let (run, texts, bodies) = read_run(text).map_err(|why| JournalError::NotTakenIn { why })?;
         let known = self
             .bodies(&run)

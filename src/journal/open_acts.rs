@@ -23,7 +23,7 @@ pub struct OpenAct {
 
 impl RunHistory {
     /// The acts of which nobody knows whether they were done.
-    pub fn open_acts(&self) -> Vec<OpenAct> {
+    pub(crate) fn open_acts(&self) -> Vec<OpenAct> {
         let open = self.rows().iter().filter_map(|row| match &row.what {
             What::Command(command) if command.fate == Fate::Unsettled && command.acts => Some(OpenAct {
                 is_kept: command.is_kept,

@@ -29,7 +29,7 @@ pub struct WithOverridden<'a> {
 
 impl OverriddenFinding {
     /// What is recorded of it, where no step meets it.
-    pub fn happening(&self) -> EventKind {
+    pub(crate) fn happening(&self) -> EventKind {
         EventKind::Overridden {
             place: StepPlace {
                 step: NO_STEP,

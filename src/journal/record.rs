@@ -56,7 +56,7 @@ impl Record {
     }
 
     /// The places that it names.
-    pub fn places(&self) -> Vec<SourceLocation> {
+    pub(crate) fn places(&self) -> Vec<SourceLocation> {
         let places = RefCell::new(Vec::new());
         let note = |written: WrittenSpan| places.borrow_mut().push(SourceLocation::from(&written));
         self.what.clone().relocate(&note, &note);

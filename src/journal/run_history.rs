@@ -501,7 +501,7 @@ impl RunHistory {
     }
 
     /// Up to which place in the journal the same is known of this run as of another one.
-    pub fn shared_with(&self, other: &RunHistory) -> usize {
+    pub(crate) fn shared_with(&self, other: &RunHistory) -> usize {
         if self.marks != other.marks {
             return 0;
         }
@@ -535,7 +535,7 @@ impl RunHistory {
     }
 
     /// How many acts were done.
-    pub fn done_count(&self) -> usize {
+    pub(crate) fn done_count(&self) -> usize {
         let is_done = |row: &&Arc<Row>| matches!(&row.what, What::Command(command) if command.acts && !command.is_skipped && command.is_success());
         self.rows.iter().filter(is_done).count()
     }

@@ -80,7 +80,7 @@ impl Journal {
     /// # Errors
     ///
     /// [`JournalError`] when it is there and cannot be read.
-    pub fn open_if_there(folder: &Path) -> Result<Option<Journal>, JournalError> {
+    pub(crate) fn open_if_there(folder: &Path) -> Result<Option<Journal>, JournalError> {
         match folder.join(FILE).exists() {
             true => Journal::open(folder).map(Some),
             false => Ok(None),
@@ -164,7 +164,7 @@ impl Journal {
     /// # Errors
     ///
     /// [`JournalError::Damaged`] when they cannot be read.
-    pub fn entries_from(&self, run: &str, number: usize) -> Result<Vec<Entry>, JournalError> {
+    pub(crate) fn entries_from(&self, run: &str, number: usize) -> Result<Vec<Entry>, JournalError> {
         let read = || -> rusqlite::Result<Vec<String>> {
             let mut asked = self.connection.prepare_cached(
                 "SELECT body FROM entry JOIN run ON run.number = entry.run WHERE run.name = ?1 AND entry.number >= ?2 \
@@ -433,7 +433,7 @@ impl RunJournal {
     }
 
     /// Whether entries wait to be written.
-    pub fn has_pending(&self) -> bool {
+    pub(crate) fn has_pending(&self) -> bool {
         !self.pending.is_empty()
     }
 

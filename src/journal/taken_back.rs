@@ -30,7 +30,7 @@ struct BegunCleanups {
 
 impl RunHistory {
     /// The blocks whose undo or finally has run to its end after something went wrong.
-    pub fn taken_back(&self) -> TakenBack {
+    pub(crate) fn taken_back(&self) -> TakenBack {
         let mut found = TakenBack::default();
         let mut ended: HashSet<StepPath> = HashSet::new();
         for row in self.rows() {

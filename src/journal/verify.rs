@@ -188,7 +188,7 @@ impl Journal {
     /// # Errors
     ///
     /// [`JournalError::Damaged`] when an entry is not what was written.
-    pub fn check_chain(&self, run: &str) -> Result<(), JournalError> {
+    pub(crate) fn check_chain(&self, run: &str) -> Result<(), JournalError> {
         let mut found = Verification::default();
         self.verify_run(run, None, &mut found);
         match found.faults.first() {
@@ -198,7 +198,7 @@ impl Journal {
     }
 
     /// Whether a run came from another journal.
-    pub fn is_imported(&self, run: &str) -> bool {
+    pub(crate) fn is_imported(&self, run: &str) -> bool {
         let asked = "SELECT is_imported FROM run WHERE name = ?1";
         let is_imported = self.connection.query_row(asked, [run], |row| row.get(0));
         is_imported.unwrap_or(false)

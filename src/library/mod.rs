@@ -34,22 +34,22 @@ use crate::value::{Type, Value};
 
 pub(crate) use list::PICKING_KEYS;
 
-pub use contents::{ModuleEntry, list_module};
-pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
+pub(crate) use contents::ModuleEntry;
+pub use contents::list_module;
+pub(crate) use daemon::{RELAY_PROGRAM, may_leave_daemon};
 pub(crate) use declared::{
     DECLARED_MARK, declared_heading, is_in_works, write_declared_module, write_with_host,
 };
-pub use error::FilterError;
-pub(crate) use error::show_line;
+pub(crate) use error::{FilterError, show_line};
 pub(crate) use host::{
     AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostChanges, HostState,
     READS_HOST, RestartedUnit, Watch,
 };
-pub(crate) use lock::QUICK_CLAIM;
-pub(crate) use lock::{LIST_ABSENCES, absence_prefix, file_name};
-pub use lock::{LOCK_MARK, LOCK_PROGRAM, lock_file};
+pub(crate) use lock::{
+    LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file,
+};
 pub(crate) use observer::{OBSERVER_MARK, Observation, observe, observe_host, observer_word};
-pub use pattern::read_regex;
+pub(crate) use pattern::read_regex;
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub(crate) use stdlib::{is_private_name, modules_declaring};
 pub use stdlib::{stdlib, stdlib_names};
@@ -151,7 +151,7 @@ impl FilterArguments {
 }
 
 /// Every filter, in the order of the reference.
-pub static FILTERS: &[&Filter] = &[
+pub(crate) static FILTERS: &[&Filter] = &[
     &text::LINES,
     &text::SPLIT,
     &text::TRIM,
@@ -181,12 +181,12 @@ pub static FILTERS: &[&Filter] = &[
 ];
 
 /// The filter called `name`.
-pub fn find_filter(name: &str) -> Option<&'static Filter> {
+pub(crate) fn find_filter(name: &str) -> Option<&'static Filter> {
     FILTERS.iter().find(|filter| filter.name == name).copied()
 }
 
 /// The names of all filters.
-pub fn filter_names() -> impl Iterator<Item = &'static str> {
+pub(crate) fn filter_names() -> impl Iterator<Item = &'static str> {
     FILTERS.iter().map(|filter| filter.name)
 }
 

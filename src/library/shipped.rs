@@ -67,13 +67,13 @@ impl Shipped {
     }
 
     /// The cluster to try a runbook on, if it works on another system than the usual one.
-    pub fn cluster_for(runbook: &str) -> Option<&'static Shipped> {
+    pub(crate) fn cluster_for(runbook: &str) -> Option<&'static Shipped> {
         let mut used = runbook.lines().filter_map(|line| line.strip_prefix("use "));
         used.find_map(|module| Shipped::find(CLUSTERS, module.trim()))
     }
 
     /// What it is: the first sentence of its text.
-    pub fn about(&self) -> &'static str {
+    pub(crate) fn about(&self) -> &'static str {
         let first = self.text.lines().next().unwrap_or_default();
         first.trim_start_matches('#').trim()
     }

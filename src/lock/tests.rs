@@ -6,8 +6,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures_util::future::{Either, join, select};
 
+use super::held::Taken;
 use super::seat::{Action, Age, Reply, Seats};
-use super::{Claim, FencedTransport, Holder, HolderKind, LockError, MaintenanceLock, Sighting, Taken};
+use super::{Claim, FencedTransport, Holder, HolderKind, LockError, MaintenanceLock, Sighting};
 use crate::simulator::{Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{Clock, Outcome, Purpose, Request, Transport, TransportError};
 use crate::value::CommandLine;

@@ -14,4 +14,4 @@ mod names;
 mod rename;
 mod server;
 
-pub use server::serve;
+pub(crate) use server::serve;

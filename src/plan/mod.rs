@@ -20,18 +20,15 @@ mod take_out;
 mod unit_owners;
 mod watched;
 
-#[doc(hidden)]
-pub use crate::preview::{Obstacles, PreviewContext, PreviewItem, explain_plan, preview_plan, write_preview};
-pub use build::{build_outline, build_plan, lay_out_plan};
+pub(crate) use build::{build_outline, build_plan, lay_out_plan};
 pub use error::PlanError;
 pub(crate) use forecast::{Forecast, PlannedChange, forecast};
 pub(crate) use identity::{Edit, StepNames};
 pub(crate) use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};
-pub use order::{DEFAULT_FAN_OUT, batches, domain_of, order_services};
-pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
-pub(crate) use service_target::{INHIBITOR_PATIENCE, STATUS_GRACE};
-pub use service_target::{ServiceTarget, service_key};
-pub use step::{Acting, Hooks, OnStep, Plan, SHORTEST_SECRET, Step, StepId, StepKind};
-pub(crate) use step::{REBOOT_EVERY, steps_within};
+pub(crate) use order::{DEFAULT_FAN_OUT, domain_of, order_services};
+pub(crate) use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
+pub(crate) use service_target::{INHIBITOR_PATIENCE, STATUS_GRACE, ServiceTarget, service_key};
+pub use step::Plan;
+pub(crate) use step::{Hooks, OnStep, REBOOT_EVERY, SHORTEST_SECRET, Step, StepId, StepKind, steps_within};
 pub(crate) use take_out::{is_take_out, leaving_verbs};
 pub(crate) use unit_owners::{INSTALLATION, bypass_by_unit};

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use crate::check::{Program, ServiceDefinition};
-use crate::inventory::{Inventory, NodeName, NodeSet};
+use crate::inventory::{Inventory, NodeName};
 use crate::syntax::ServiceAction;
 
 /// On how many nodes a parallel `on` runs at once, unless `--fanout` or `at most` says otherwise.
@@ -49,49 +49,10 @@ pub fn order_services(
     ordered
 }
 
-/// Cuts a set of nodes into the batches in which an `on` takes them.
-///
-/// `sizes` are counts already: of the whole set, rounded down, at least 1; the last repeats.
-pub fn batches(nodes: &NodeSet, sizes: &[usize]) -> Vec<Vec<NodeName>> {
-    let mut left = nodes.iter().cloned().peekable();
-    let mut cut = Vec::new();
-    let mut sizes = sizes.iter().copied();
-    let mut size = 1;
-    while left.peek().is_some() {
-        size = sizes.next().unwrap_or(size).max(1);
-        cut.push(left.by_ref().take(size).collect());
-    }
-    cut
-}
-
 /// The groups in which a budget may lose members together, for messages: failure domains.
 pub fn domain_of(inventory: &Inventory, node: &NodeName, variable: &str) -> String {
     inventory
         .variable(node, variable)
         .unwrap_or(node.as_str())
         .to_owned()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn batches_repeat_their_last_size() {
-        let nodes: NodeSet = (1..=10)
-            .map(|number| NodeName::from(format!("n{number}")))
-            .collect();
-        let cases = [
-            // sizes, what that cuts
-            (vec![1], vec![1; 10]),
-            (vec![1, 3], vec![1, 3, 3, 3]),
-            (vec![1, 2, 5], vec![1, 2, 5, 2]),
-            (vec![20], vec![10]),
-            (vec![0], vec![1; 10]),
-        ];
-        for (sizes, cut) in cases {
-            let lengths: Vec<usize> = batches(&nodes, &sizes).iter().map(Vec::len).collect();
-            assert_eq!(lengths, cut, "{sizes:?}");
-        }
-    }
 }

@@ -51,11 +51,6 @@ pub(crate) const REBOOT_EVERY: std::time::Duration = std::time::Duration::from_s
 pub const SHORTEST_SECRET: usize = 4;
 
 impl OnStep {
-    /// Whether each node is tried, whatever becomes of the others: the block only looks, or it copies files in parallel.
-    pub fn tries_all(&self) -> bool {
-        self.tries_all_if(|verb| verb.module == "files")
-    }
-
     /// The same, where `is_transfer` knows the verbs that only copy files.
     pub(crate) fn tries_all_if(&self, is_transfer: impl Fn(&VerbDefinition) -> bool) -> bool {
         let is_parallel = matches!(self.mode, Mode::InParallel);
@@ -101,14 +96,14 @@ impl Plan {
     }
 
     /// What the plan does to services and nodes; `None` when it only looks.
-    pub fn acting(&self) -> Option<Acting<'_>> {
+    pub(crate) fn acting(&self) -> Option<Acting<'_>> {
         let mut found = None;
         look_for_acts(&self.steps, false, &mut found);
         found
     }
 
     /// The names of all questions, as `--answer` takes them.
-    pub fn question_names(&self) -> BTreeSet<&str> {
+    pub(crate) fn question_names(&self) -> BTreeSet<&str> {
         let names = self.all_steps().filter_map(|step| match &step.kind {
             StepKind::Manual { name, .. }
             | StepKind::Confirm { name, .. }
@@ -277,7 +272,7 @@ pub enum StepKind {
 
 impl Step {
     /// The heading of a Markdown page that it stands for: a note that nobody wrote as one.
-    pub fn heading(&self) -> Option<&str> {
+    pub(crate) fn heading(&self) -> Option<&str> {
         if let StepKind::Simple(SimpleWord::Note, text) = &self.kind
             && text.span == self.span
             && let Expression::Text(template) = &text.node
@@ -294,7 +289,7 @@ impl Step {
     }
 
     /// Whether it, and all in it, only looks at a node and shows what it sees; no wait and no guard is in it.
-    pub fn only_looks(&self) -> bool {
+    pub(crate) fn only_looks(&self) -> bool {
         match &self.kind {
             StepKind::Command(_) | StepKind::Service(_) | StepKind::Let { .. } => !self.acts(),
             StepKind::Simple(word, _) => *word != SimpleWord::Fail,

@@ -17,13 +17,12 @@ use serde::Serialize;
 use crate::inventory::NodeSet;
 
 use crate::plan::resolve::When;
-pub(crate) use builder::PreviewBuilder;
-pub use builder::{PreviewContext, explain_plan, preview_plan};
+pub(crate) use builder::{PreviewBuilder, explain_plan};
+pub use builder::{PreviewContext, preview_plan};
 pub(crate) use comments::{condition_comment, pause_purpose, read_whether};
 pub(crate) use english::{DescribedParameter, fill_description};
 pub(crate) use secrets::declares_secret;
-pub use text::write_preview;
-pub(crate) use text::{Hosts, fold_commands, write_preview_on_screen};
+pub(crate) use text::{Hosts, fold_commands, write_preview, write_preview_on_screen};
 
 /// Something that a plan will do, or that decides about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

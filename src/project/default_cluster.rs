@@ -14,7 +14,7 @@ impl Project {
     /// # Errors
     ///
     /// [`ProjectError`] when the inventory cannot be found or read.
-    pub fn for_script(path: &Path, choice: &InventoryChoice) -> Result<Project, ProjectError> {
+    pub(crate) fn for_script(path: &Path, choice: &InventoryChoice) -> Result<Project, ProjectError> {
         let script = is_rereadable(path).then(|| read_runbook(path).ok()).flatten();
         Project::for_text(path, script.as_ref(), choice)
     }

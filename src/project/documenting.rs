@@ -16,7 +16,7 @@ impl Project {
     /// # Panics
     ///
     /// When the script does not check; see [`Project::program`].
-    pub fn outline(&self, given: &BTreeMap<String, String>) -> Result<Plan, PlanError> {
+    pub(crate) fn outline(&self, given: &BTreeMap<String, String>) -> Result<Plan, PlanError> {
         let program = self.program().cloned();
         let program = program.expect("only a script that checks is laid out");
         build_outline(program, Arc::clone(self.inventory()), given)
@@ -25,7 +25,7 @@ impl Project {
     /// The script as a Markdown page that is a runbook, too. A page is one already.
     ///
     /// `file` is where the script was found, and `cluster` what its plan is for, in words.
-    pub fn write_page(&self, file: &str, plan: &Plan, cluster: &str) -> String {
+    pub(crate) fn write_page(&self, file: &str, plan: &Plan, cluster: &str) -> String {
         let text = self.main_text();
         if is_page(file) {
             return neutralise_text(text);
@@ -40,7 +40,7 @@ impl Project {
     }
 
     /// The same as one page of HTML.
-    pub fn write_html_page(&self, file: &str, plan: &Plan, cluster: &str) -> String {
+    pub(crate) fn write_html_page(&self, file: &str, plan: &Plan, cluster: &str) -> String {
         let title = plan.program.title.as_deref().unwrap_or(file);
         render_page(title, &self.write_page(file, plan, cluster))
     }

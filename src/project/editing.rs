@@ -12,7 +12,7 @@ use crate::syntax::KnownStatements;
 
 impl Project {
     /// The same cluster without a script; the inventory is not read again.
-    pub fn without_script(&self) -> Project {
+    pub(crate) fn without_script(&self) -> Project {
         let file = self.inventory_file().map(Path::to_path_buf);
         Project::on(Arc::clone(self.inventory()), file, self.shape().cloned())
     }
@@ -25,7 +25,7 @@ impl Project {
     /// # Errors
     ///
     /// [`ProjectError::UnknownSystem`] when the inventory's system has no module.
-    pub fn check_edited(
+    pub(crate) fn check_edited(
         &mut self,
         path: &Path,
         text: &str,
@@ -40,7 +40,7 @@ impl Project {
     }
 
     /// What the names of the last script mean, also if it does not check.
-    pub fn reading(&self) -> &Reading {
+    pub(crate) fn reading(&self) -> &Reading {
         &self.reading
     }
 }

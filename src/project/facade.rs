@@ -86,20 +86,6 @@ impl Project {
         Ok((project, problems))
     }
 
-    /// Opens a project with a script whose text was kept, the first of `texts`; the others stand for
-    /// modules whose files are not there any more. Also what is wrong with it.
-    ///
-    /// # Errors
-    ///
-    /// [`ProjectError`] when the inventory cannot be found or read.
-    pub fn open_journaled(
-        texts: &[(String, String)],
-        path: &Path,
-        choice: &InventoryChoice,
-    ) -> Result<(Project, Problems), ProjectError> {
-        Project::new(choice)?.with_journaled(texts, path)
-    }
-
     pub(crate) fn with_journaled(
         self,
         texts: &[(String, String)],
@@ -143,7 +129,7 @@ impl Project {
     /// # Errors
     ///
     /// [`ProjectError`] when it cannot be read.
-    pub fn check_file(&mut self, path: &Path) -> Result<Problems, ProjectError> {
+    pub(crate) fn check_file(&mut self, path: &Path) -> Result<Problems, ProjectError> {
         let (name, text) = read_runbook(path)?;
         self.check_named(path, &name, &text)
     }
@@ -267,7 +253,7 @@ impl Project {
     }
 
     /// Where the inventory comes from, for people.
-    pub fn inventory_name(&self) -> String {
+    pub(crate) fn inventory_name(&self) -> String {
         match &self.file {
             Some(path) => path.display().to_string(),
             None => "the simulated cluster".to_owned(),
@@ -275,7 +261,7 @@ impl Project {
     }
 
     /// The file of the inventory, when it has one.
-    pub fn inventory_file(&self) -> Option<&Path> {
+    pub(crate) fn inventory_file(&self) -> Option<&Path> {
         self.file.as_deref()
     }
 
@@ -285,7 +271,7 @@ impl Project {
     }
 
     /// Whether the cluster is the simulated one.
-    pub fn is_simulated(&self) -> bool {
+    pub(crate) fn is_simulated(&self) -> bool {
         self.shape.is_some()
     }
 
@@ -300,7 +286,7 @@ impl Project {
     }
 
     /// The text of the last script.
-    pub fn main_text(&self) -> &str {
+    pub(crate) fn main_text(&self) -> &str {
         self.sources.whole(self.main).map_or("", |(text, _)| text)
     }
 
@@ -355,7 +341,7 @@ impl Project {
     }
 
     /// Draws why a script cannot be laid out as a plan.
-    pub fn render_plan_error(&self, error: PlanError, style: Style) -> String {
+    pub(crate) fn render_plan_error(&self, error: PlanError, style: Style) -> String {
         self.render_finding(error, style)
     }
 
@@ -478,7 +464,7 @@ impl Project {
     /// # Errors
     ///
     /// [`ProjectError::NotWritten`] when the system does not let it.
-    pub fn write_text(path: &Path, text: &str) -> Result<(), ProjectError> {
+    pub(crate) fn write_text(path: &Path, text: &str) -> Result<(), ProjectError> {
         std::fs::write(path, text).map_err(|error| ProjectError::NotWritten {
             path: path.display().to_string(),
             why: read::describe_failure(&error),

@@ -111,7 +111,7 @@ pub(super) struct Foreseen {
 
 impl FaultKind {
     /// All of them.
-    pub const ALL: [FaultKind; 20] = [
+    pub(crate) const ALL: [FaultKind; 20] = [
         FaultKind::Fails,
         FaultKind::HalfDone,
         FaultKind::Lost,
@@ -195,7 +195,7 @@ impl FaultKind {
     }
 
     /// Whether it can happen at a point.
-    pub fn fits(self, point: &Point) -> bool {
+    pub(crate) fn fits(self, point: &Point) -> bool {
         if point.idle.contains(&self) {
             return false;
         }

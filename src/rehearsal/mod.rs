@@ -28,14 +28,14 @@ mod shrink;
 mod story;
 
 pub use comparison::compare_with_baseline;
-pub use coverage::Coverage;
-pub use error::RehearsalError;
-pub use explore::{Rehearsal, Replay, rehearse_plan, replay_schedule};
-pub use fault_plan::{FaultKind, Planned, Schedule, ScheduleError};
-pub use finding::{Finding, StoryLine};
-pub use promise::Promise;
+pub(crate) use coverage::Coverage;
+pub use explore::Rehearsal;
+pub(crate) use explore::{rehearse_plan, replay_schedule};
+pub use fault_plan::{Schedule, ScheduleError};
+pub use finding::Finding;
 pub use scene::Scene;
-pub use search::{Effort, Progressing};
-pub use story::{
+pub use search::Effort;
+pub(crate) use search::Progressing;
+pub(crate) use story::{
     describe_coverage, describe_passed_over, tell_finding, write_coverage_json, write_finding_json,
 };

@@ -27,6 +27,4 @@ mod suggest;
 mod translate;
 mod words;
 
-#[doc(hidden)]
-pub use crate::complete::complete_word;
-pub use conversation::{PromptOptions, converse};
+pub(crate) use conversation::{PromptOptions, converse};

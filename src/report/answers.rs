@@ -41,21 +41,6 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
         answered.map(|(node, answer)| (node, answer.output.as_str()))
     }
 
-    /// What was printed, if there is only one node and it has nothing else to say.
-    pub fn only_output(&self) -> Option<&str> {
-        match self.answers.values().next() {
-            Some(answer)
-                if self.answers.len() == 1
-                    && answer.status == 0
-                    && answer.failure.is_none()
-                    && answer.errors.is_empty() =>
-            {
-                Some(&answer.output)
-            }
-            _ => None,
-        }
-    }
-
     /// What a single node has to say besides its output: its errors, and how it failed.
     pub(crate) fn write_errors(&self) -> String {
         let mut text = String::new();
@@ -71,14 +56,6 @@ impl<F: FnMut(usize)> NodeAnswers<F> {
             }
         }
         neutralise_text(&text)
-    }
-
-    /// All answers for people: first what most nodes say, at the end who failed.
-    pub fn write(&self) -> String {
-        let mut text = Vec::new();
-        // Neither memory nor a missing file can fail.
-        let _ = self.write_whole(&mut text, |_| None);
-        String::from_utf8_lossy(&text).into_owned()
     }
 
     /// The same, with the output from the file of each node that has one, at any length and in any encoding.
@@ -244,11 +221,13 @@ mod tests {
             ("n10", Some(0), "down\n"),
             ("n4", Some(0), ""),
         ]);
+        let mut text = Vec::new();
+        collected
+            .write_whole(&mut text, |_| None)
+            .expect("memory takes it");
         assert_eq!(
-            collected.write(),
+            String::from_utf8_lossy(&text),
             "n[3,10]  2 nodes\n  down\nn2\n  up\n  \u{241b}[31m\nn4  (no output)\nn1  status 1\n  no\n"
         );
-        assert_eq!(collected.only_output(), None);
-        assert_eq!(collect(&[("n1", Some(0), "a\n")]).only_output(), Some("a\n"));
     }
 }

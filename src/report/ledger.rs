@@ -89,7 +89,7 @@ pub struct SetLedger {
 
 impl SetLedger {
     /// The state of each of its nodes, folded, in the order of [`NodeState`]; none is empty.
-    pub fn by_state(&self) -> Vec<(NodeState, NodeSet)> {
+    pub(crate) fn by_state(&self) -> Vec<(NodeState, NodeSet)> {
         let mut folded: BTreeMap<NodeState, NodeSet> = BTreeMap::new();
         for node in &self.nodes.difference(&self.left_out) {
             folded.entry(self.state(node)).or_default().insert(node.clone());
@@ -197,14 +197,14 @@ impl Ledger {
     }
 
     /// Takes in that a person has said what became of the acts in hand on `node`.
-    pub fn note_told(&mut self, node: &NodeName) {
+    pub(crate) fn note_told(&mut self, node: &NodeName) {
         for set in &mut self.sets {
             set.told.insert(node.clone());
         }
     }
 
     /// Outages that were not closed, and in which something may still be missing.
-    pub fn open_outages(&self) -> impl Iterator<Item = &OutageLedger> {
+    pub(crate) fn open_outages(&self) -> impl Iterator<Item = &OutageLedger> {
         // An undo may have started again all that an outage had stopped.
         let runs_again = self.exit_code.is_some()
             && self.stopped.is_empty()
@@ -216,19 +216,19 @@ impl Ledger {
     }
 
     /// Whether the services that the run has left stopped name this one already.
-    pub fn is_listed_as_stopped(&self, service: &str, nodes: &NodeSet) -> bool {
+    pub(crate) fn is_listed_as_stopped(&self, service: &str, nodes: &NodeSet) -> bool {
         let mut listed = self.stopped.iter();
         listed.any(|one| one.service == service && nodes.is_within(&one.nodes))
     }
 
     /// Whether `--limit` has left no node to work on.
-    pub fn is_all_left_out(&self) -> bool {
+    pub(crate) fn is_all_left_out(&self) -> bool {
         let is_empty = |set: &SetLedger| set.nodes.is_within(&set.left_out);
         self.sets.iter().any(|set| !set.left_out.is_empty()) && self.sets.iter().all(is_empty)
     }
 
     /// The nodes on which all went well, wherever they were taken.
-    pub fn done_on(&self) -> NodeSet {
+    pub(crate) fn done_on(&self) -> NodeSet {
         let states = self.sets.iter().flat_map(SetLedger::by_state);
         let (done, others): (Vec<_>, Vec<_>) = states.partition(|(state, _)| *state == NodeState::Done);
         let all = |sets: Vec<(NodeState, NodeSet)>| {
@@ -250,7 +250,7 @@ impl Ledger {
     }
 
     /// The lines to write under `[groups]` of the inventory, ready to be pasted.
-    pub fn inventory_edit(&self) -> Vec<String> {
+    pub(crate) fn inventory_edit(&self) -> Vec<String> {
         let line = |(group, nodes): (&String, &NodeSet)| {
             let bare = group
                 .chars()

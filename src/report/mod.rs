@@ -34,25 +34,24 @@ mod view;
 mod when;
 mod wording;
 
-pub(crate) use answers::ErrorsOnly;
-pub use answers::NodeAnswers;
-pub(crate) use difference::{changed_lines, common_items};
-pub use difference::{describe_change, describe_difference};
-pub use json::{JsonRecorder, RunName};
-pub use leaves::Leaves;
-pub use ledger::{Ledger, NodeState, SetLedger};
+pub(crate) use answers::{ErrorsOnly, NodeAnswers};
+pub(crate) use difference::{changed_lines, common_items, describe_change, describe_difference};
+pub(crate) use json::{JsonRecorder, RunName};
+pub(crate) use leaves::Leaves;
+pub use ledger::Ledger;
+pub(crate) use ledger::{NodeState, SetLedger};
 pub use live::{Detail, LiveReport, ReportStyle};
-pub use owing::{OwedLedger, StoppedLedger};
-pub use page::{RunbookPage, escape_blocks, render_page, write_page};
+pub(crate) use owing::{OwedLedger, StoppedLedger};
+pub(crate) use page::{RunbookPage, escape_blocks, render_page, write_page};
 pub use run_error::RunError;
-pub use screen::{Paint, neutralise_text};
-pub use show::{
-    HistoryRow, describe_account, describe_history, write_account, write_history, write_html, write_markdown,
+pub(crate) use screen::{Paint, neutralise_text};
+pub use show::{describe_account, write_account, write_html, write_markdown};
+pub(crate) use show::{
+    describe_history, describe_other_revision, escape_markdown, write_fenced, write_history,
 };
-pub(crate) use show::{describe_other_revision, escape_markdown, write_fenced};
-pub use summary::describe_ledger;
+pub(crate) use summary::describe_ledger;
 pub(crate) use transfer::{Direction, TransferReport};
-pub use view::LiveView;
+pub(crate) use view::LiveView;
 
 /// The columns of the terminal, if all output goes there.
 pub(crate) fn terminal_width() -> Option<usize> {

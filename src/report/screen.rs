@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-pub use crate::diagnostic::text::neutralise_text;
+pub(crate) use crate::diagnostic::text::neutralise_text;
 
 /// A length of time for people: `0.4s`, `12s`, `2m05s`, `1h10m`.
 pub(super) fn write_length(length: Duration) -> String {

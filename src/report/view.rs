@@ -84,7 +84,7 @@ impl LiveView {
     }
 
     /// Whoever is told the last line that a command on a node has printed so far; from any thread.
-    pub fn listener(&self) -> impl Fn(Option<&NodeName>, &str) + Send + Sync + 'static {
+    pub(crate) fn listener(&self) -> impl Fn(Option<&NodeName>, &str) + Send + Sync + 'static {
         let shown = Arc::clone(&self.shown);
         move |node, line| lock(&shown).present.hear(node, line)
     }

@@ -63,29 +63,7 @@ pub struct RoleStatus {
     pub exhausted: Option<String>,
 }
 
-impl ClusterStatus {
-    /// Whether a guard would refuse: now, or the stop of a further member.
-    pub fn refuses(&self) -> bool {
-        self.guards.iter().any(|(_, verdict)| !verdict.holds())
-            || self
-                .roles
-                .iter()
-                .any(|role| role.blind.is_some() || role.exhausted.is_some())
-    }
-}
-
-/// Looks at a cluster: all that is needed is asked at once, each question once, and nothing is changed.
-///
-/// `watched` are further guards.
-pub async fn status(
-    plan: &Plan,
-    io: Io<'_>,
-    options: &RunOptions,
-    session: &SessionState,
-    watched: &[WatchedGuard],
-) -> ClusterStatus {
-    status_in(plan, io, (options, &RunEnvironment::default()), session, watched).await
-}
+impl ClusterStatus {}
 
 pub(crate) async fn status_in(
     plan: &Plan,

@@ -16,26 +16,6 @@ pub async fn run_plan(plan: &Plan, io: Io<'_>, options: &RunOptions, recorder: &
     run_in(plan, io, (options, &RunEnvironment::default()), None, recorder).await
 }
 
-/// Carries out what a line of a session says, after what earlier lines have left in `session`.
-///
-/// Unlike [`run_plan`], it may end with services stopped: a later line may start them.
-pub async fn run_statement(
-    plan: &Plan,
-    io: Io<'_>,
-    options: &RunOptions,
-    session: &SessionState,
-    recorder: &mut dyn Recorder,
-) -> Ending {
-    run_in(
-        plan,
-        io,
-        (options, &RunEnvironment::default()),
-        Some(session),
-        recorder,
-    )
-    .await
-}
-
 /// Carries out a runbook, or a line of a session.
 pub(crate) async fn run_in(
     plan: &Plan,

@@ -84,7 +84,7 @@ pub(crate) use escapes::{
 };
 pub(crate) use fate::LossKind;
 pub(crate) use functions::find_relayed_programs;
-pub use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
+pub(crate) use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use input::{has_bare_login, reads_program, sh_reads_program, swallows_lines, swallows_program};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
@@ -94,8 +94,7 @@ pub(crate) use losses::{
 pub(crate) use options::may_skip_errexit;
 pub(crate) use pipefail::{has_lossy_pipe, may_read_check};
 pub(crate) use position::{has_misleading_quotes, place_values};
-pub use power::find_power_command;
-pub(crate) use power::{is_elsewhere, reboots_now, takes_down};
+pub(crate) use power::{find_power_command, is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
 pub(crate) use receivers::ends_in_replacement;

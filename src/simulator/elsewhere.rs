@@ -12,7 +12,7 @@ impl SimulatedCluster {
 
     /// The node of a metadata server that is in step and not master; where there are none, the one
     /// whose declared services would lead next.
-    pub fn other_master(&self) -> Option<String> {
+    pub(crate) fn other_master(&self) -> Option<String> {
         let world = self.world.borrow();
         if world.metadata.servers.is_empty() {
             // Where nobody can tell who leads, it makes no difference.
@@ -53,14 +53,14 @@ impl SimulatedCluster {
     }
 
     /// Another node that holds servers of the storage and is well.
-    pub fn host_elsewhere(&self, here: &str) -> Option<String> {
+    pub(crate) fn host_elsewhere(&self, here: &str) -> Option<String> {
         let world = self.world.borrow();
         let host = find_elsewhere(&world, here)?;
         Some(world.hosts[host].name.clone())
     }
 
     /// A disk with a chunk server on another node: the node, and where the disk is mounted.
-    pub fn disk_elsewhere(&self, here: &str) -> Option<(String, String)> {
+    pub(crate) fn disk_elsewhere(&self, here: &str) -> Option<(String, String)> {
         let world = self.world.borrow();
         let host = find_elsewhere(&world, here)?;
         let servers = world.servers_of(host);
@@ -71,7 +71,7 @@ impl SimulatedCluster {
     }
 
     /// All nodes of a rack that `here` does not stand in, none of them down.
-    pub fn rack_elsewhere(&self, here: &str) -> Vec<String> {
+    pub(crate) fn rack_elsewhere(&self, here: &str) -> Vec<String> {
         let world = self.world.borrow();
         let Some(host) = find_elsewhere(&world, here) else {
             return Vec::new();

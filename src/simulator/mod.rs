@@ -33,17 +33,15 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
-pub use change::Change;
-pub use error::ShapeError;
-pub use executor::WaitsForNothing;
-pub use fault::{CommandFault, Fault};
-pub use pstorage::chunks::ChunkState;
-pub use pstorage::vitals::Vitals;
-pub use shape::{ClusterShape, NodeShape, Shape};
+pub(crate) use error::ShapeError;
+pub(crate) use executor::WaitsForNothing;
+pub(crate) use fault::{CommandFault, Fault};
+pub(crate) use pstorage::vitals::Vitals;
+pub use shape::Shape;
 pub use sight::Sight;
-pub use tools::trees::read_archive;
-pub use virtual_clock::VirtualClock;
-pub use world::{ChunkServerInspection, Inspection, MetadataInspection, NodeInspection, PassedOver};
+pub(crate) use virtual_clock::VirtualClock;
+pub use world::Inspection;
+pub(crate) use world::{MetadataInspection, PassedOver};
 
 use crate::inventory::{Inventory, NodeName};
 use crate::messages;
@@ -155,7 +153,7 @@ impl SimulatedCluster {
     /// # Errors
     ///
     /// [`WaitsForNothing`] when it waits for something that cannot happen in the simulated world.
-    pub fn try_block_on<F: Future>(&self, future: F) -> Result<F::Output, WaitsForNothing> {
+    pub(crate) fn try_block_on<F: Future>(&self, future: F) -> Result<F::Output, WaitsForNothing> {
         executor::drive(&self.clock, future, |now| self.world.borrow_mut().advance(now))
     }
 
@@ -165,14 +163,14 @@ impl SimulatedCluster {
     }
 
     /// How often each node has booted.
-    pub fn boot_counts(&self) -> BTreeMap<String, u32> {
+    pub(crate) fn boot_counts(&self) -> BTreeMap<String, u32> {
         let world = self.world.borrow();
         let hosts = world.hosts.iter();
         hosts.map(|host| (host.name.clone(), host.boot_count)).collect()
     }
 
     /// What is well with it, and what is not: the part of the truth that is asked for often.
-    pub fn vitals(&self) -> Vitals {
+    pub(crate) fn vitals(&self) -> Vitals {
         self.world.borrow().vitals()
     }
 
@@ -191,7 +189,7 @@ impl SimulatedCluster {
     }
 
     /// How much of it may fail.
-    pub fn spare(&self) -> Spare {
+    pub(crate) fn spare(&self) -> Spare {
         let world = self.world.borrow();
         let servers = world.metadata.servers.len();
         Spare {
@@ -201,34 +199,24 @@ impl SimulatedCluster {
     }
 
     /// Whether nothing is due in it: left alone, it stays as it is for good.
-    pub fn is_at_rest(&self) -> bool {
+    pub(crate) fn is_at_rest(&self) -> bool {
         self.world.borrow().is_at_rest()
     }
 
     /// A number that two states of it share when all that can come of them is the same, whatever
     /// the time is. `is_coarse`: chunks count by their states alone, and what is due by its kind.
-    pub fn fingerprint(&self, is_coarse: bool) -> u64 {
+    pub(crate) fn fingerprint(&self, is_coarse: bool) -> u64 {
         self.world.borrow().fingerprint(is_coarse)
     }
 
     /// Lets a fault happen now.
-    pub fn inject(&self, fault: &Fault) {
+    pub(crate) fn inject(&self, fault: &Fault) {
         self.world.borrow_mut().apply_fault(fault);
     }
 
     /// Lets a fault happen at a time to come.
-    pub fn inject_at(&self, at: Duration, fault: Fault) {
+    pub(crate) fn inject_at(&self, at: Duration, fault: Fault) {
         self.world.borrow_mut().plan_fault(at, fault);
-    }
-
-    /// Lets something go wrong with the act of that number, counted from 1.
-    pub fn inject_into_act(&self, number: usize, fault: CommandFault) {
-        self.world.borrow_mut().command_faults.push((number, fault));
-    }
-
-    /// Lets a fault happen just before the act of that number, counted from 1.
-    pub fn inject_before_act(&self, number: usize, fault: Fault) {
-        self.world.borrow_mut().act_faults.push((number, fault));
     }
 
     /// Carries a command out as a real node would, unless something goes wrong with it.
@@ -388,12 +376,12 @@ impl SimulatedCluster {
     }
 
     /// What was done on it that it does not know.
-    pub fn passed_over(&self) -> PassedOver {
+    pub(crate) fn passed_over(&self) -> PassedOver {
         self.without_secrets(self.world.borrow().passed_over.clone())
     }
 
     /// The same, which counts as told from then on.
-    pub fn take_passed_over(&self) -> PassedOver {
+    pub(crate) fn take_passed_over(&self) -> PassedOver {
         self.without_secrets(std::mem::take(&mut self.world.borrow_mut().passed_over))
     }
 
@@ -408,7 +396,7 @@ impl SimulatedCluster {
     }
 
     /// Remembers what another one did not know either.
-    pub fn note_passed_over(&self, other: &SimulatedCluster) {
+    pub(crate) fn note_passed_over(&self, other: &SimulatedCluster) {
         let other = other.passed_over();
         self.world.borrow_mut().passed_over.add(other);
     }

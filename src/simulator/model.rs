@@ -85,7 +85,7 @@ impl SimulatedCluster {
 
     /// The service that a command manages, by the name by which the simulation knows it, and what it does
     /// with it.
-    pub fn find_managed(&self, command: &str) -> Option<(String, String)> {
+    pub(crate) fn find_managed(&self, command: &str) -> Option<(String, String)> {
         let models = self.models.borrow();
         let managed = |is_exact| models.as_ref()?.managed_by(command, is_exact, |_| true);
         if let Some(managed) = managed(true) {

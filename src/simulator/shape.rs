@@ -277,7 +277,7 @@ impl Shape {
     }
 
     /// The services under `[[state]]` and `[[event]]` that neither the simulation nor the program knows.
-    pub fn unknown_services(&self, program: &Program) -> BTreeSet<&str> {
+    pub(crate) fn unknown_services(&self, program: &Program) -> BTreeSet<&str> {
         let declared = program.all_services();
         let named = self
             .state
@@ -312,7 +312,7 @@ impl Shape {
     /// # Errors
     ///
     /// [`ShapeError`] when some node of the inventory holds chunk servers, and none a metadata server.
-    pub fn of_inventory(inventory: &Inventory) -> Result<Shape, ShapeError> {
+    pub(crate) fn of_inventory(inventory: &Inventory) -> Result<Shape, ShapeError> {
         let is_in =
             |group: &str, node: &Node| inventory.group(group).is_some_and(|it| it.contains(&node.name));
         let has_storage = inventory.nodes().any(|node| is_in("mds_nodes", node));

@@ -34,7 +34,7 @@ impl Sight {
     }
 
     /// The facts that could not be had, each with the reason.
-    pub fn unseen(&self) -> Vec<(String, String)> {
+    pub(crate) fn unseen(&self) -> Vec<(String, String)> {
         let unknown = self.facts.iter().filter_map(|(fact, value)| match value {
             Value::Unknown(why) => Some((fact.clone(), why.to_string())),
             _ => None,

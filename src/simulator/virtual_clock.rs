@@ -54,7 +54,7 @@ impl VirtualClock {
     }
 
     /// Whether anybody waits for a time to come.
-    pub fn is_waited_for(&self) -> bool {
+    pub(crate) fn is_waited_for(&self) -> bool {
         !self.shared.wakers.borrow().is_empty()
     }
 

@@ -16,11 +16,10 @@ mod trivia;
 mod visit;
 
 pub use ast::*;
-pub use error::SyntaxError;
+pub(crate) use error::SyntaxError;
 pub use format::format_script;
 pub use keywords::{KEYWORDS, is_word};
 pub(crate) use literal::{compared_with, is_written_text, without_spellings};
-pub(crate) use page::report_unread_blocks;
-pub use page::{format_page, is_page, page_code, parse_page};
+pub(crate) use page::{format_page, is_page, page_code, parse_page, report_unread_blocks};
 pub use parse::{KnownStatements, parse_script, parse_script_again};
 pub(crate) use visit::{Tree, find_all};

@@ -48,11 +48,6 @@ impl Input {
         }
     }
 
-    /// Whether a person may want to read it.
-    pub fn is_small(&self) -> bool {
-        self.size(None) <= SMALL
-    }
-
     /// The same for the part that a command gets.
     pub(crate) fn is_small_for(&self, command: &CommandLine) -> bool {
         self.size(chosen(command)) <= SMALL

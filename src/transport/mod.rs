@@ -30,32 +30,34 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-#[doc(hidden)]
-pub use crate::simulator::{self as simulated, ShapeError};
 pub(crate) use archive::read_names;
 pub(crate) use backlog::Backlog;
-pub use clock::{SteadyClock, SystemClock};
-pub use dry::DryTransport;
+pub(crate) use clock::SteadyClock;
+pub use clock::SystemClock;
+pub(crate) use dry::DryTransport;
 pub use input::Input;
-pub(crate) use input::PIPED_INPUT;
-pub(crate) use input::in_home;
+pub(crate) use input::{PIPED_INPUT, in_home};
 pub use io::Io;
-pub use local::{LocalTransport, name_user};
+pub(crate) use local::LocalTransport;
+pub use local::name_user;
 pub(crate) use operator::decision::{
     CHOICES_EXPLAINED, FailureDialog, Reaction, describe_failed_step, open_shell, shell_command,
 };
-pub use operator::notify::Notifier;
-pub use operator::person::{Answers, InTurn, QuestionListener, TerminalPerson, read_answer, write_question};
+pub(crate) use operator::notify::Notifier;
+pub use operator::person::{Answers, InTurn, TerminalPerson};
+pub(crate) use operator::person::{QuestionListener, read_answer, write_question};
 pub(crate) use operator::resume_names;
+pub use operator::secrets::NoSecrets;
 pub(crate) use operator::secrets::RememberedSecrets;
-pub use operator::secrets::{NoSecrets, TerminalSecrets};
-pub use operator::terminal::{Screen, Terminal, Turn};
+pub(crate) use operator::terminal::Screen;
+pub use operator::terminal::Terminal;
 pub(crate) use passthrough::{Destination, Passthrough};
 pub use path::StepPath;
 pub(crate) use simulation::Simulation;
-pub use ssh::{SshOptions, SshTransport, ssh_words};
+pub(crate) use ssh::ssh_words;
+pub use ssh::{SshOptions, SshTransport};
 pub(crate) use standard_input::StandardInput;
-pub use stop::StopRequest;
+pub(crate) use stop::StopRequest;
 pub use tee::{Listener, Tee};
 
 use async_trait::async_trait;
@@ -147,7 +149,7 @@ impl Outcome {
     }
 
     /// That of a command that went well and said nothing.
-    pub fn nothing() -> Outcome {
+    pub(crate) fn nothing() -> Outcome {
         Outcome::of(0, String::new(), String::new())
     }
 
@@ -159,7 +161,7 @@ impl Outcome {
     }
 
     /// The same, secrets blotted out: a command may echo its input.
-    pub fn without(mut self, secrets: &[Secret]) -> Outcome {
+    pub(crate) fn without(mut self, secrets: &[Secret]) -> Outcome {
         // The longest first: another one may be its beginning.
         let mut secrets: Vec<&Secret> = secrets.iter().collect();
         secrets.sort_by_key(|secret| std::cmp::Reverse(secret.reveal().len()));

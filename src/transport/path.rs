@@ -55,7 +55,7 @@ impl StepPath {
     }
 
     /// The path of what settles an act.
-    pub fn settling(&self) -> StepPath {
+    pub(crate) fn settling(&self) -> StepPath {
         self.child(SETTLING)
     }
 
@@ -94,7 +94,7 @@ impl StepPath {
     }
 
     /// Whether it is, or belongs to, what settles an act.
-    pub fn is_settling(&self) -> bool {
+    pub(crate) fn is_settling(&self) -> bool {
         self.parts().any(|part| part == SETTLING)
     }
 
@@ -104,7 +104,7 @@ impl StepPath {
     }
 
     /// Whether it is, or belongs to, an `undo` or `finally`.
-    pub fn is_cleanup(&self) -> bool {
+    pub(crate) fn is_cleanup(&self) -> bool {
         // Of several in one body all but the first have a number.
         self.parts()
             .filter_map(|part| part.strip_prefix("undo").or_else(|| part.strip_prefix("finally")))

@@ -39,24 +39,24 @@ impl StopRequest {
     }
 
     /// Whether the run shall end after the nodes in hand.
-    pub fn is_made(&self) -> bool {
+    pub(crate) fn is_made(&self) -> bool {
         self.is_made.get()
     }
 
     /// Asks the run to end after the nodes in hand; whether that was asked before.
-    pub fn make(&self) -> bool {
+    pub(crate) fn make(&self) -> bool {
         self.is_made.replace(true)
     }
 
     /// Ends whatever waits now; whether anything does. What begins to wait later goes on: it may be what the nodes in
     /// hand need to be finished.
-    pub fn end_waits(&self) -> bool {
+    pub(crate) fn end_waits(&self) -> bool {
         self.waits_end.notify_waiters();
         self.waiting.get() > 0
     }
 
     /// Comes when somebody wants the waits to end.
-    pub async fn waits_end(&self) {
+    pub(crate) async fn waits_end(&self) {
         let end = self.waits_end.notified();
         self.waiting.set(self.waiting.get() + 1);
         let _waiting = Waiting(self);

@@ -145,17 +145,17 @@ impl Value {
     }
 
     /// Unmeasured, and why.
-    pub fn unknown(why: impl Into<Arc<str>>) -> Value {
+    pub(crate) fn unknown(why: impl Into<Arc<str>>) -> Value {
         Value::Unknown(why.into())
     }
 
     /// Whether it, or anything in it, is unknown.
-    pub fn is_unknown(&self) -> bool {
+    pub(crate) fn is_unknown(&self) -> bool {
         matches!(self, Value::Unknown(_))
     }
 
     /// Why it, or something in it, is not surely known.
-    pub fn unsure(&self) -> Option<Arc<str>> {
+    pub(crate) fn unsure(&self) -> Option<Arc<str>> {
         match self {
             Value::Unknown(why) | Value::AtLeast(_, why) | Value::Truth(Truth::Unknown(why)) => {
                 Some(why.clone())

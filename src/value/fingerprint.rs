@@ -7,7 +7,7 @@ use super::{Row, Value};
 impl Value {
     /// Hashes everything that a script can observe. This is stricter than `==`: the versions 6.0 and 6.0.0 are equal,
     /// but print differently.
-    pub fn fingerprint(&self, hasher: &mut impl Hasher) {
+    pub(crate) fn fingerprint(&self, hasher: &mut impl Hasher) {
         std::mem::discriminant(self).hash(hasher);
         match self {
             Value::Unknown(text)

@@ -464,10 +464,3 @@ fn digit_groups(text: &str) -> Vec<(usize, &str)> {
     let numbers = groups.map(|group| group.trim_start_matches('0'));
     numbers.map(|digits| (digits.len(), digits)).collect()
 }
-
-/// The order of two values as `sort` sees it. `None` when there is none, or when it depends on how they are read.
-pub fn compare_values(one: &Value, two: &Value) -> Option<Ordering> {
-    let found = sort_readings(&[one, two], false).ok()?;
-    let order = found.first()?.order(0, 1);
-    found.iter().all(|it| it.order(0, 1) == order).then_some(order)
-}

@@ -15,7 +15,7 @@ impl Secret {
     }
 
     /// The text itself; only for a command's standard input.
-    pub fn reveal(&self) -> &str {
+    pub(crate) fn reveal(&self) -> &str {
         &self.0
     }
 }

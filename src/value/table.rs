@@ -88,7 +88,7 @@ impl Table {
     /// What cannot be had is [`Value::Unknown`] and says why: a column that is not there, a
     /// cell that is empty or does not convert. Cells that already are of the type pass.
     /// `find_node` looks a node up by name, alias or address.
-    pub fn convert(self, columns: &[Column], find_node: &dyn Fn(&str) -> Option<NodeName>) -> Table {
+    pub(crate) fn convert(self, columns: &[Column], find_node: &dyn Fn(&str) -> Option<NodeName>) -> Table {
         let find = |wanted: &Column| {
             // A declared name is in lower case, so it cannot choose among spellings.
             if Column::spellings(&self.columns, &wanted.name).len() > 1 {
@@ -127,7 +127,7 @@ impl Table {
 
 impl Table {
     /// The columns as they are named, between back quotes; of very many the first.
-    pub fn header(&self) -> String {
+    pub(crate) fn header(&self) -> String {
         let names = self.columns.iter().take(HEADERS_SHOWN);
         let shown: Vec<String> = names.map(|column| format!("`{}`", column.name)).collect();
         let rest = match self.columns.len() > HEADERS_SHOWN {
@@ -140,7 +140,7 @@ impl Table {
     /// Whether a table that was read has not one of the columns that are declared.
     ///
     /// Then another output was read than the one meant; one that lacks a column is an older edition's.
-    pub fn is_foreign_to(&self, declared: &[Column]) -> bool {
+    pub(crate) fn is_foreign_to(&self, declared: &[Column]) -> bool {
         // `on` adds the node itself, whatever was read there.
         let is_read = |column: &&Column| column.name != "node";
         let mut read = self.columns.iter().filter(is_read).peekable();

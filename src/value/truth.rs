@@ -32,7 +32,7 @@ impl Truth {
 
     /// Turns yes into no; unknown stays unknown.
     #[allow(clippy::should_implement_trait)] // the language's word, beside `and` and `or`
-    pub fn not(self) -> Truth {
+    pub(crate) fn not(self) -> Truth {
         match self {
             Truth::Yes => Truth::No,
             Truth::No => Truth::Yes,
@@ -41,7 +41,7 @@ impl Truth {
     }
 
     /// Yes or no, where it is known.
-    pub fn known(&self) -> Option<bool> {
+    pub(crate) fn known(&self) -> Option<bool> {
         match self {
             Truth::Yes => Some(true),
             Truth::No => Some(false),

@@ -7,8 +7,8 @@ use quorate::evaluate::Memo;
 use quorate::plan::Plan;
 use quorate::project::{InventoryChoice, Project, drop_overridden, read_limit, read_overrides};
 use quorate::run::RunOptions;
+use quorate::simulator::{Shape, SimulatedCluster};
 use quorate::transport::Answers;
-use quorate::transport::simulated::{Shape, SimulatedCluster};
 
 use crate::support::corpus::{self, CommandLine, FOLDERS};
 use crate::support::root;

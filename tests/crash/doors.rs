@@ -13,7 +13,7 @@ use async_trait::async_trait;
 use futures_util::FutureExt;
 use futures_util::future::{Shared, join_all};
 use quorate::inventory::NodeName;
-use quorate::transport::simulated::SimulatedCluster;
+use quorate::simulator::SimulatedCluster;
 use quorate::transport::{
     Answer, Answers, Outcome, Person, Purpose, Question, QuestionKind, Request, StepPath, Transport,
     TransportError,

@@ -8,8 +8,8 @@ use std::rc::Rc;
 
 use quorate::journal::{Entry, Event, EventKind, Journal, Opening, Resumption, RunJournal};
 use quorate::run::{JournalOptions, RunOutcome, run_journaled};
+use quorate::simulator::{Inspection, SimulatedCluster};
 use quorate::transport::Io;
-use quorate::transport::simulated::{Inspection, SimulatedCluster};
 
 use crate::case::Case;
 use crate::doors::{Crash, Diligent, Done, Door, Model, Points, Witness};

@@ -5,7 +5,7 @@ use std::io::BufReader;
 use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 
 use lsp_server::{Message, Notification, Request, RequestId};
-use quorate::project::{KEYWORDS, is_word};
+use quorate::syntax::{KEYWORDS, is_word};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use libtest_mimic::{Failed, Trial};
 use quorate::project::{InventoryChoice, Project};
 use quorate::report::Ledger;
-use quorate::transport::simulated::{Inspection, Shape};
+use quorate::simulator::{Inspection, Shape};
 
 use crate::storage::{Done, run_on_hosts, run_simulated};
 use crate::support::corpus::CommandLine;

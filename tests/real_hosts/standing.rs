@@ -7,7 +7,7 @@ use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use quorate::transport::simulated::SimulatedCluster;
+use quorate::simulator::SimulatedCluster;
 use quorate::transport::{Clock, Outcome, Request, SshTransport, Transport, TransportError};
 
 /// The clock of a simulated cluster, for a run whose commands go to real hosts.

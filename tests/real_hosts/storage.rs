@@ -15,7 +15,7 @@ use quorate::inventory::{Inventory, Node, NodeName, SshSettings};
 use quorate::journal::Event;
 use quorate::plan::Plan;
 use quorate::run::{Ending, RunOptions, run_plan};
-use quorate::transport::simulated::{Inspection, Shape, SimulatedCluster, SimulatedPerson};
+use quorate::simulator::{Inspection, Shape, SimulatedCluster, SimulatedPerson};
 use quorate::transport::{
     Answer, Answers, Io, Outcome, Person, Purpose, Question, Request, Secrets, SshOptions, SshTransport,
     Transport, TransportError,

@@ -14,13 +14,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use libtest_mimic::{Arguments, Failed, Trial};
+use quorate::driver::RehearsalOptions;
 use quorate::inventory::Inventory;
 use quorate::library::MODULES;
 use quorate::plan::Plan;
-use quorate::project::{InventoryChoice, Project, RehearsalOptions};
+use quorate::project::{InventoryChoice, Project};
 use quorate::rehearsal::{Effort, Finding, Rehearsal, Scene, Schedule, ScheduleError, compare_with_baseline};
 use quorate::run::{RunOptions, survey};
-use quorate::transport::simulated::{Shape, Sight, SimulatedCluster};
+use quorate::simulator::{Shape, Sight, SimulatedCluster};
 use quorate::transport::{Answers, Io};
 use quorate::value::Value;
 

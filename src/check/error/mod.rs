@@ -18,14 +18,14 @@ pub(super) mod values;
 use miette::Diagnostic;
 use thiserror::Error;
 
-pub use commands::CommandError;
-pub use effects::EffectError;
-pub use names::NameError;
-pub use nodes::NodeError;
-pub use safety::SafetyError;
-pub use services::ServiceError;
-pub use types::TypeError;
-pub use uses::UseError;
+pub(crate) use commands::CommandError;
+pub(crate) use effects::EffectError;
+pub(crate) use names::NameError;
+pub(crate) use nodes::NodeError;
+pub(crate) use safety::SafetyError;
+pub(crate) use services::ServiceError;
+pub(crate) use types::TypeError;
+pub(crate) use uses::UseError;
 
 /// What can be wrong with a script that reads well, by what it is about.
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
@@ -67,7 +67,7 @@ pub enum CheckError {
 impl CheckError {
     /// Whether names and types are sound all the same, so that the script could be run by
     /// somebody who says why.
-    pub fn leaves_it_runnable(&self) -> bool {
+    pub(crate) fn leaves_it_runnable(&self) -> bool {
         match self {
             _ if self.severity() == Some(miette::Severity::Warning) => true,
             CheckError::Node(finding) => matches!(finding, NodeError::NotItsNodes { .. }),

@@ -18,7 +18,7 @@ use clustershell::Sources;
 use detect::{Format, detect_format};
 use source::Source;
 
-pub use source::{Found, Surroundings};
+pub(crate) use source::{Found, Surroundings};
 
 /// What a folder has that is no inventory, and Ansible leaves out, by its ending.
 const IGNORED: [&str; 12] = [

@@ -18,14 +18,13 @@ use std::time::Duration;
 use futures_util::future::{Either, select};
 use tokio::sync::mpsc::UnboundedReceiver;
 
-pub use declared::Declared;
+pub(crate) use declared::Declared;
 pub(super) use hindsight::warn_of_earlier_values;
-pub use io::{JournaledLine, Shells};
+pub(crate) use io::{JournaledLine, Shells};
 pub(super) use line::HIDDEN_STATUS;
-pub use line::{Background, CheckedLine};
-pub use reading::is_unfinished;
+pub(crate) use line::{Background, CheckedLine};
 pub(super) use reading::{has_open_script, is_open};
-pub use save::{Done, DoneKind, Saved};
+pub(crate) use save::{Done, DoneKind};
 
 use crate::complete::Vocabulary;
 use crate::diagnostic::Problems;
@@ -42,7 +41,7 @@ use crate::simulator::PassedOver;
 use crate::transport::{Answers, Person};
 use crate::value::Value;
 use io::SessionIo;
-pub use io::SessionOptions;
+pub(crate) use io::SessionOptions;
 
 /// What came while a session waited.
 pub enum SessionEvent<T> {
@@ -217,21 +216,6 @@ impl Session {
         let mut runbook = Project::on(self.inventory().clone(), file, self.project.shape().cloned());
         let problems = runbook.check_file(path)?;
         Ok((runbook, problems))
-    }
-
-    /// Carries a runbook out on the simulated cluster, as earlier lines have left it.
-    ///
-    /// # Panics
-    ///
-    /// When the cluster is a real one.
-    pub fn run_runbook(
-        &mut self,
-        plan: &Plan,
-        options: &RunOptions,
-        person: Box<dyn Person>,
-        recorder: &mut dyn Recorder,
-    ) -> Ending {
-        self.run_runbook_in(plan, (options, &RunEnvironment::default()), person, recorder)
     }
 
     pub(crate) fn run_runbook_in(

@@ -4,13 +4,6 @@ use crate::diagnostic::Problems;
 use crate::lazy_regex::LazyRegex;
 use crate::syntax::parse_script;
 
-/// Whether more text could finish what `text` begins: a block, a string or a parenthesis is open.
-pub fn is_unfinished(text: &str) -> bool {
-    let mut problems = Problems::new();
-    parse_script(text, 0, &mut problems);
-    problems.is_incomplete()
-}
-
 /// Whether the next line belongs to `text`. A mistake must not end a block, or its other lines would run on their own.
 pub(in crate::repl) fn is_open(text: &str) -> bool {
     let mut problems = Problems::new();
@@ -68,8 +61,8 @@ mod tests {
             ("stop >", false),
             ("# only a comment", false),
         ];
-        for (text, is_open) in cases {
-            assert_eq!(is_unfinished(text), is_open, "{text:?}");
+        for (text, expected) in cases {
+            assert_eq!(is_open(text), expected, "{text:?}");
         }
     }
 }

@@ -21,7 +21,7 @@ use sha2::{Digest, Sha256};
 use super::Leaves;
 use crate::journal::{Account, RunState};
 
-pub use history::{HistoryRow, describe_history, write_history};
+pub(crate) use history::{describe_history, write_history};
 pub(super) use html::wrap_html;
 pub use human::describe_account;
 pub(crate) use markdown::{escape_markdown, write_fenced};

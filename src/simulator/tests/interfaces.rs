@@ -90,7 +90,7 @@ fn acts_go_wrong_as_planned() {
     ];
     for (fault, status, runs_on) in cases {
         let cluster = SimulatedCluster::from_default();
-        cluster.inject_into_act(2, fault);
+        cluster.world.borrow_mut().command_faults.push((2, fault));
         good(&cluster, "node1", "true");
         let ended = try_run(&cluster, "node3", "service pstorage-mdsd stop");
         assert_eq!(ended.ok().map(|outcome| outcome.status), status, "{fault:?}");
@@ -276,7 +276,8 @@ fn ten_thousand_nodes_are_possible() {
 #[test]
 fn faults_happen_before_the_act_they_are_planned_for() {
     let cluster = SimulatedCluster::from_default();
-    cluster.inject_before_act(2, Fault::Master { node: "node4".into() });
+    let fault = Fault::Master { node: "node4".into() };
+    cluster.world.borrow_mut().act_faults.push((2, fault));
     good(&cluster, "node1", "sleep 1");
     assert_eq!(cluster.inspect().master.as_deref(), Some("node1"));
     good(&cluster, "node1", "true");

@@ -9,4 +9,4 @@ pub(super) mod network;
 pub(super) mod packages;
 pub(super) mod services;
 pub(super) mod transfers;
-pub mod trees;
+pub(crate) mod trees;

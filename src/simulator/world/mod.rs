@@ -10,7 +10,8 @@ mod service;
 mod state;
 
 pub(super) use host::{Host, Process, lies_under};
-pub use inspection::{ChunkServerInspection, Inspection, MetadataInspection, NodeInspection};
+pub use inspection::Inspection;
+pub(crate) use inspection::MetadataInspection;
 pub(super) use known_services::{is_modelled, process_of};
-pub use state::PassedOver;
+pub(crate) use state::PassedOver;
 pub(super) use state::{Due, PRIOR_UPTIME, World};

@@ -315,7 +315,7 @@ impl FilterCall {
 }
 
 /// The argument of `get` that is written `or VALUE`.
-pub const ABSENT: &str = "absent";
+pub(crate) const ABSENT: &str = "absent";
 
 /// The forms of a filter's arguments.
 #[derive(Debug, Clone, PartialEq)]

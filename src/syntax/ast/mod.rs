@@ -37,7 +37,7 @@ impl Script {
     /// The doc comment that stands on the lines right above `span`, its lines joined.
     ///
     /// `text` is the file's text and `base` its first byte on the number line.
-    pub fn doc_of(&self, span: Span, text: &str, base: u32) -> Option<String> {
+    pub(crate) fn doc_of(&self, span: Span, text: &str, base: u32) -> Option<String> {
         let mut lines = Vec::new();
         let mut below = span.start;
         let before = self
@@ -59,7 +59,7 @@ impl Script {
 }
 
 /// The first sentence of a comment, on one line. The point of `3.4` ends none.
-pub fn first_sentence(doc: &str) -> String {
+pub(crate) fn first_sentence(doc: &str) -> String {
     let mut sentence = String::new();
     for word in doc.split_whitespace() {
         if !sentence.is_empty() {
@@ -74,7 +74,7 @@ pub fn first_sentence(doc: &str) -> String {
 }
 
 /// The comment at the head of a text, line by line without its signs, and the text after it.
-pub fn split_comment(text: &str) -> (Vec<String>, &str) {
+pub(crate) fn split_comment(text: &str) -> (Vec<String>, &str) {
     let (mut comment, mut rest) = (Vec::new(), text);
     while let Some(line) = rest.split_inclusive('\n').next() {
         match line.strip_prefix('#') {

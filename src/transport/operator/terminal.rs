@@ -80,7 +80,7 @@ impl Terminal {
     }
 
     /// Says whether somebody types of their own accord: whoever wants to ask something waits meanwhile.
-    pub fn set_typing(&self, is_typing: bool) {
+    pub(crate) fn set_typing(&self, is_typing: bool) {
         self.shared.is_typing.set(is_typing);
         if !is_typing {
             self.shared.free.notify_waiters();
@@ -98,7 +98,7 @@ impl Terminal {
     }
 
     /// Waits until nobody sits there any more.
-    pub async fn gone(&self) {
+    pub(crate) async fn gone(&self) {
         let gone = self.shared.gone.notified();
         if !self.shared.has_gone.get() {
             gone.await;
@@ -106,7 +106,7 @@ impl Terminal {
     }
 
     /// Says that the person wants no more of what is going on: Ctrl-C.
-    pub fn interrupt(&self) {
+    pub(crate) fn interrupt(&self) {
         self.shared.interrupted.notify_waiters();
     }
 

@@ -58,7 +58,7 @@ use reply::Reply;
 use retry::CutHosts;
 use sudoers::{IS_LIMITED, WITH_ROOT, calls_program, lacks_password, split_command};
 use target::aim;
-pub use target::ssh_words;
+pub(crate) use target::ssh_words;
 use text::{As, LONGEST, is_plain_command, new_mark, write_sent};
 
 /// How often the password of `sudo` is asked for.

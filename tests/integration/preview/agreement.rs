@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use quorate::inventory::NodeSet;
 use quorate::journal::{Event, EventKind};
-use quorate::plan::{PreviewContext, PreviewItem, preview_plan};
+use quorate::preview::{PreviewContext, PreviewItem, preview_plan};
 use quorate::run::run_plan;
 use quorate::simulator::SimulatedCluster;
 use quorate::transport::{Answers, Io, Outcome, Purpose, Request, Transport, TransportError};
