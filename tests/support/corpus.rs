@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use super::root;
+use super::{Finish, program, root};
 
 /// The folders that hold whole runs.
 pub const FOLDERS: [&str; 3] = ["run", "guards", "rules"];
@@ -133,8 +133,16 @@ impl CommandLine {
         self.flags.iter().any(|known| known == flag)
     }
 
-    /// What it prints, as it is kept beside it.
+    /// Carries it out, and gives what it prints and how it ends.
     pub fn printed(&self) -> String {
-        std::fs::read_to_string(self.file.with_extension("out")).expect("what it prints is beside it")
+        let output = program().args(&self.words).finish();
+        let code = output.status.code();
+        let code = code.map_or("a signal".to_owned(), |code| code.to_string());
+        let mut printed = String::from_utf8_lossy(&output.stdout).into_owned();
+        if !output.stderr.is_empty() {
+            printed.push_str("--- stderr\n");
+            printed.push_str(&String::from_utf8_lossy(&output.stderr));
+        }
+        format!("{printed}--- exit {code}\n")
     }
 }

@@ -13,7 +13,7 @@ use quorate::transport::{Answers, Io, Purpose, Request, Transport};
 use quorate::value::CommandLine;
 use quorate::{InventoryChoice, Project, RunOptions};
 
-use crate::support::{assert_sampled_golden, data, root};
+use crate::support::{assert_golden, data, root};
 
 /// The process ids that a command prints. It runs on a copy, so that looking takes none of the cluster's time.
 fn processes(cluster: &SimulatedCluster, node: &str, command: &str) -> Vec<String> {
@@ -101,10 +101,7 @@ fn storage_runbooks_keep_the_layout_or_refuse_first() {
         .chain(files)
         .collect();
     let mut report = String::new();
-    for line in include_str!("../../data/storage_choices.txt")
-        .lines()
-        .filter(|it| crate::support::is_sampled(it))
-    {
+    for line in include_str!("../../data/storage_choices.txt").lines() {
         let mut by_outcome: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, choice) in &clusters {
             by_outcome.entry(outcome(choice, line)).or_default().push(name);
@@ -114,5 +111,5 @@ fn storage_runbooks_keep_the_layout_or_refuse_first() {
             writeln!(report, "  {outcome}: {}", names.join(" ")).expect("a text takes all");
         }
     }
-    assert_sampled_golden(&data("golden/storage_layout.out"), &report);
+    assert_golden(&data("golden/storage_layout.out"), &report);
 }

@@ -9,7 +9,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::support::{Finish, assert_sampled_golden, is_sampled, program, root};
+use crate::support::{Finish, assert_golden, assert_sampled_golden, is_sampled, program, root};
 
 const NOT_FOUND: &str = "not found";
 
@@ -94,7 +94,6 @@ fn mistakes_are_found_and_good_runbooks_pass() {
     let files = std::fs::read_dir(&folder).expect("the folder is in the repository");
     let mut files: Vec<_> = files.filter_map(|entry| Some(entry.ok()?.path())).collect();
     files.retain(|file| file.extension().is_some_and(|ending| ending == "runbook"));
-    files.retain(|file| is_sampled(file.display()));
     files.sort();
     let cases = files.iter().map(|file| {
         Case::read(
@@ -110,7 +109,7 @@ fn mistakes_are_found_and_good_runbooks_pass() {
         table.matches(NOT_FOUND).count() <= 1,
         "too many mistakes are not found:\n{table}"
     );
-    assert_sampled_golden(&folder.join("found.txt"), &table);
+    assert_golden(&folder.join("found.txt"), &table);
 }
 
 /// Full rehearsals of all these take minutes; `QUORATE_BLIND=all` adds them.
