@@ -5,6 +5,7 @@
 //! finding must point at, `# FOUND PROMISE` names the promise that breaks there; a file without
 //! such a line is correct. `# rehearse FLAGS` gives a shape and parameters.
 
+mod shipped;
 #[path = "../support/mod.rs"]
 mod support;
 
@@ -51,10 +52,6 @@ fn main() {
         let name = format!("seen_{}", name_of(&file));
         Trial::test(name, move || see_again(&file).map_err(Failed::from))
     });
-    let shipped = SHIPPED.into_iter().map(|name| {
-        let judge = || judge_text(Path::new(name), "").map_err(Failed::from);
-        Trial::test(format!("shipped_{name}"), judge)
-    });
     // A rack fails while a server is stopped, and watchdogs reboot their nodes. When the person then says no, the
     // runbook starts its server again.
     let pair = Trial::test("pair_after_a_lost_majority", || {
@@ -73,27 +70,15 @@ fn main() {
     });
     libtest_mimic::run(
         &arguments,
-        support::sample(trials)
+        shipped::trials()
             .into_iter()
+            .chain(trials)
             .chain(shapes)
-            .chain(support::sample(shipped))
             .chain([pair, bystander, shared, many])
             .collect(),
     )
     .exit();
 }
-
-/// Shipped runbooks for systems with a cluster of their own.
-const SHIPPED: [&str; 8] = [
-    "patch-nodes",
-    "reboot-nodes",
-    "ceph-restart-mons",
-    "elasticsearch-rolling-restart",
-    "galera-rolling-restart",
-    "kubernetes-reboot-nodes",
-    "rabbitmq-rolling-restart",
-    "zookeeper-rolling-restart",
-];
 
 /// Some nodes have nothing to do, or fail and are passed over.
 const UNEVEN: &str = r#"
@@ -149,6 +134,9 @@ fn compare_shared() -> Result<(), String> {
         ("redeploy-cluster", "", &all, 3001),
     ];
     for (name, text, given, one_in) in runbooks {
+        if name != "uneven" && !support::is_sampled(name) {
+            continue;
+        }
         let mut project = Project::simulated();
         if !text.is_empty() {
             project.check_text(name, text);
@@ -325,12 +313,8 @@ fn find_mark(text: &str) -> Option<(usize, String)> {
 
 fn judge(file: &Path) -> Result<(), String> {
     let text = std::fs::read_to_string(file).map_err(|error| error.to_string())?;
-    judge_text(file, &text)
-}
-
-fn judge_text(file: &Path, text: &str) -> Result<(), String> {
-    let (project, found) = check_and_rehearse(file, text)?;
-    let Some((line, promise)) = find_mark(text) else {
+    let (project, found) = check_and_rehearse(file, &text)?;
+    let Some((line, promise)) = find_mark(&text) else {
         return match found {
             Found::Problems(told) => Err(told),
             Found::Rehearsed(rehearsal) if rehearsal.findings.is_empty() => Ok(()),
@@ -410,7 +394,7 @@ fn replay(project: &Project, rehearsal: &Rehearsal) -> Result<(), String> {
     Ok(())
 }
 
-/// The network of a rack fails while a server is stopped, and watchdogs reboot their nodes. When the person then says
+/// One schedule of faults breaks no promise.
 fn replay_clean(
     runbook: &str,
     cluster: Option<&str>,
