@@ -11,7 +11,7 @@ fn what_a_system_cannot_do_fails() {
     let cause = Regex::new(r"\{\{(.*?)\}\}").expect("it is a pattern");
     let lines = include_str!("../data/simulated_limits.txt").lines();
     let mut wrong = Vec::new();
-    for line in lines.filter(|line| !line.starts_with('#')) {
+    for line in lines.filter(|line| !line.starts_with('#') && is_sampled(line)) {
         let (cluster, text) = line.split_once(' ').expect("a cluster and a runbook");
         for (kept, codes) in [("$1", [1, 4]), ("", [0, 0])] {
             let runbook = cause.replace(text, kept).replace("\\n", "\n");

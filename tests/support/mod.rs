@@ -6,8 +6,10 @@ pub mod corpus;
 pub mod sshd;
 pub mod transfers;
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::LazyLock;
 
 use libtest_mimic::Trial;
 
@@ -129,9 +131,35 @@ pub fn path_without_ports() -> String {
     format!("{}:{path}", data("no_ports").display())
 }
 
+/// Whether a test must be skipped because this user may not mount in namespaces of their own, as on Ubuntu. It says so.
+pub fn lacks_user_namespaces() -> bool {
+    static ARE_ALLOWED: LazyLock<bool> = LazyLock::new(|| {
+        let mut command = Command::new("unshare");
+        command.args(["--user", "--map-root-user", "--mount", "--net"]);
+        command.args(["mount", "-t", "tmpfs", "none", "/var/tmp"]);
+        command.finish().status.success()
+    });
+    if !*ARE_ALLOWED {
+        say_skipped("it needs user namespaces");
+    }
+    !*ARE_ALLOWED
+}
+
+/// Unlike `eprintln!`, this is shown for a test that passes.
+pub fn say_skipped(reason: &str) {
+    let thread = std::thread::current();
+    let name = thread.name().unwrap_or("a test");
+    let _ = writeln!(std::io::stderr(), "skipped {name}: {reason}");
+}
+
 /// Whether a case of an exhaustive sweep is tried. With a seed in `QUORATE_SAMPLE`, about one in four is.
 pub fn is_sampled(case: impl std::fmt::Display) -> bool {
     is_full() || is_one_in(4, case)
+}
+
+/// The same for a sweep whose cases are costly: about one in twelve.
+pub fn is_thinly_sampled(case: impl std::fmt::Display) -> bool {
+    is_full() || is_one_in(12, case)
 }
 
 /// Whether a case is among the one in `count` that the seed chooses, also where no seed is set.

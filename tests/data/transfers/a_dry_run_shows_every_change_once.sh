@@ -1,5 +1,6 @@
 echo old >there; echo new >new
-ends 0 copy --dry-run new "n[1-2]:$PWD/there" --mode 604 --owner 65534
+other=65534; [ "$(id -u)" != $other ] || other=65533
+ends 0 copy --dry-run new "n[1-2]:$PWD/there" --mode 604 --owner $other
 says 'there: existing file gets new content, mode 644 -> 604, owner'; says '│ +new'; says 'would change n[1-2]'
 equal "$(grep -c '│ -old' said)" 1
 omits steps; has_text there old; has_mode there 644

@@ -144,7 +144,7 @@ fn a_module_is_checked_by_itself() {
         .run(&["check", "own.runbook"])
         .ends(0)
         .prints("nothing wrong");
-    for name in stdlib_names() {
+    for name in stdlib_names().filter(|it| crate::support::is_sampled(it)) {
         let text = stdlib(name).expect("it is there");
         place.write("standard.runbook", text);
         let told = place.run(&["check", "standard.runbook", "--sim"]);

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::pty::Terminal;
+use crate::support::is_sampled;
 
 /// Makes `app`, as a failed `tar` would, and fails until the file `fine` exists.
 const UNPACK: &str = r#"run "touch app && test -e fine""#;
@@ -10,6 +11,8 @@ const FINISH: &str = r#"run "touch finished""#;
 
 /// A place with the nodes `a` and `b`, in which `runbook` has failed, and the cause is gone.
 fn after_failure(cluster: &str, runbook: &str) -> Place {
+    // Each run reads the notices of its cluster, and every earlier case has left one.
+    crate::journal::remove_notices(cluster);
     let place = Place::new();
     let nodes = "nodes.a.connection = \"local\"\nnodes.b.connection = \"local\"";
     place.write("cluster.toml", format!("name = \"{cluster}\"\n{nodes}\n"));
@@ -46,6 +49,7 @@ fn resume_asks_before_it_drops_a_half_done_branch() {
     ];
     let crossed = frames.map(|frame| choices.map(|choice| frame.replace("CHOICE", choice)));
     let mut runbooks = crossed.concat();
+    runbooks.retain(|it| is_sampled(it));
     runbooks.push("locally < if not (IS_THERE) < WORK > >".to_owned());
     runbooks.push("if not (locally < IS_THERE >) < on a + b < WORK > >".to_owned());
     runbooks.push("on a < wait up to 1s until (IS_THERE) else < WORK > >".to_owned());
@@ -525,6 +529,9 @@ fn retry_checks_the_guards_of_its_step_again() {
         .concat()
     {
         for (role, answers, is_done) in cases {
+            if !is_sampled(format!("{runbook} {answers:?}")) {
+                continue;
+            }
             let work = r#"run "test -e later && touch finished""#;
             let place = after_failure("retry-guards", &runbook.replace("WORK", work));
             let mut terminal = Terminal::start((200, 200), place.folder.path(), &["resume"], &[]);
@@ -564,6 +571,9 @@ fn repeated_block_keeps_its_backup() {
             (r#"undo < run "rm -f flag" >"#, code),
         ] {
             let runbook = format!(r#"on a < run "{save}"; {cleanup}; run "echo new > app.conf"; FAIL >"#);
+            if !is_sampled(&runbook) {
+                continue;
+            }
             let place = after_failure("kept-backup", &runbook);
             let saved = read(&place, file).expect("the run has saved it");
             place.run(&["resume", "--yes"]).ends(code);
@@ -776,10 +786,8 @@ fn resume_asks_exactly_if_the_failed_command_has_rolled_back() {
         "cat role",
         "date | tee -a log",
     ];
-    for code in frames
-        .map(|frame| handlers.map(|it| frame.replace("HANDLER", it)))
-        .concat()
-    {
+    let crossed = frames.map(|frame| handlers.map(|it| frame.replace("HANDLER", it)));
+    for code in crossed.iter().flatten().filter(|it| is_sampled(it)) {
         let runbook = format!(r#"on a < run "echo new >app.conf"; run "set -e; {code}" >"#);
         let place = after_failure("inline-rollback", &runbook);
         if read(&place, "app.conf").as_deref() == Some("new\n") {

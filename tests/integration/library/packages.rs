@@ -13,7 +13,7 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::support::{Finish, data, program};
+use crate::support::{Finish, data, is_sampled, program};
 
 const HELD: &str = r#"let held-by-systems = ["q-hel* q-upgrade" "q-rival other-upgrade" "tz* zone-upgrade"]"#;
 
@@ -98,6 +98,9 @@ fn outputs_of_the_managers_are_read() {
         let folder = Folder::new();
         folder.stand_in(sections);
         for question in parts.filter(|it| !(is_due && it.starts_with("needs-reboot"))) {
+            if !is_sampled(format!("{title} {question}")) {
+                continue;
+            }
             let (asked, expected) = question.trim().split_once(" => ").expect("it has an answer");
             let statement = format!("on n1 <\nlet found = {asked}\nnote \"is $found.\"\n>");
             let (_, printed) = folder.quorate("run", &statement, &["-i", "cluster.toml"]);

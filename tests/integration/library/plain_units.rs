@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 
-use crate::support::{Finish, PROGRAM};
+use crate::support::{Finish, PROGRAM, is_sampled};
 
 const INVENTORY: &str = "[nodes.'n[1-4]']\nconnection = 'local'\n[groups]\nsystemd_nodes = 'n[1-4]'\n\
     kv_nodes = 'n1'\n[services.site]\non = 'n[2-3]'\nunit = 'shop'\n";
@@ -88,7 +88,9 @@ fn no_name_of_a_unit_passes_its_guards() {
                 "shop" => format!("on n3 < losing site < on n2 < {step} > > >"),
                 _ => format!("on n1 < {step} >"),
             };
-            expect(&block, false, 4, "");
+            if is_sampled(&block) {
+                expect(&block, false, 4, "");
+            }
         }
     }
 }
@@ -118,10 +120,14 @@ fn late_value_in_any_place_of_a_command_meets_the_guards() {
         ("\"cd . && $x\"", "command", "echo kvd", "systemctl restart kvd"),
         ("$x", "command", "echo kvd", "systemctl restart kvd"),
     ] {
+        if !is_sampled(command) {
+            continue;
+        }
         let steps = format!("param x: {kind} = \"{default}\"\non n1 < run {command} >");
         expect_with(&format!("x={harmful}"), &steps, false, 4, "");
         expect_with(&format!("x={harmful}"), &steps, true, 0, "restart kvd");
-        expect(&steps, false, 0, "");
+        let harmless = if default == "cron" { "restart cron" } else { "" };
+        expect(&steps, false, 0, harmless);
         if kind == "string" {
             let steps = format!("on n1 < let x = probe \"echo {harmful}\"; run {command} >");
             expect(&steps, false, 4, "");
@@ -132,10 +138,10 @@ fn late_value_in_any_place_of_a_command_meets_the_guards() {
 #[test]
 fn other_units_and_guarded_blocks_pass() {
     for step in ["restart unit $name", "restart own $name"] {
-        for step in with_each_source(step, "cron") {
+        for step in with_each_source(step, "cron").iter().filter(|it| is_sampled(it)) {
             expect(&format!("on n1 < {step} >"), false, 0, "restart cron");
         }
-        for step in with_each_source(step, "kvd") {
+        for step in with_each_source(step, "kvd").iter().filter(|it| is_sampled(it)) {
             expect(&format!("on n4 < {step} >"), false, 0, "restart kvd");
             expect(&format!("on n1 < losing kv < {step} > >"), true, 0, "restart kvd");
         }

@@ -14,7 +14,10 @@ fn assert_cases(is_chosen: impl Fn(&str) -> bool, programs: &[(&str, &str)]) {
     assert!(!cases.is_empty());
     let failures = cases
         .iter()
-        .filter(|case| **case == cases[0] || crate::support::is_sampled(case.display()))
+        .filter(|case| {
+            let is_always_tried = programs.is_empty() && **case == cases[0];
+            is_always_tried || crate::support::is_sampled(format!("{} {programs:?}", case.display()))
+        })
         .filter_map(|case| run_case(case, NODES, programs, None).err());
     let failures: Vec<String> = failures.collect();
     assert!(failures.is_empty(), "{}", failures.join("\n\n"));

@@ -251,6 +251,9 @@ fn the_page_of_a_runbook_has_the_same_plan() {
             .split_once(' ')
             .expect("a cluster")
             .1;
+        if !crate::support::is_sampled(shipped.name) {
+            continue;
+        }
         let page = folder.path().join(format!("{}.md", shipped.name));
         std::fs::write(&page, quorate(&format!("doc {} --sim", shipped.name))).expect("it can be written");
         let (page, runbook) = (

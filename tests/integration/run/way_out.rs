@@ -2,9 +2,12 @@
 
 use std::process::{Command, Stdio};
 
-use crate::support::{Finish, PROGRAM, data};
+use crate::support::{Finish, PROGRAM, data, lacks_user_namespaces};
 
 fn tell(story: &str) {
+    if lacks_user_namespaces() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("there is a temporary folder");
     let output = Command::new("unshare")
         .args(["--user", "--map-root-user", "--mount", "--net"])

@@ -1,6 +1,7 @@
 //! Numbers in the arithmetic of a pasted command. The judge is Rust's reading of a decimal integer.
 
 use crate::local_host::{Host, quoted, told};
+use crate::support::is_sampled;
 
 /// Each says that `v` is less than 70.
 const TESTS: [&str; 9] = [
@@ -42,6 +43,9 @@ fn guard_in_a_command_passes_only_on_a_decimal_integer() {
         .flat_map(|guard| TESTS.map(|test| guard.replace("TEST", test)));
     for code in guards {
         for value in ["5", "-5", "07", "70", "", "null", "0100", "95.5", "N/A"] {
+            if !is_sampled(format!("{code} {value}")) {
+                continue;
+            }
             let passes = value.parse::<i64>().is_ok_and(|it| it < 70);
             let (found, context) = run(&host, &code, value);
             assert_eq!(found, (passes, passes.then(|| "[x]".to_owned())), "{context}");

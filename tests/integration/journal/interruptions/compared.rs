@@ -104,6 +104,7 @@ fn unit_that_is_down_after_a_bad_configuration_is_resumed() {
     for (runbook, fault) in runbooks
         .iter()
         .flat_map(|it| ["refuses-a", "refuses-b", "crashes-a", "crashes-b"].map(|fault| (it, fault)))
+        .filter(|it| crate::support::is_sampled(format!("{it:?}")))
     {
         let cluster = Cluster::new(runbook);
         cluster.write(fault, "");

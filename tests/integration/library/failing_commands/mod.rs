@@ -14,6 +14,7 @@ mod sandbox;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
+use crate::support::lacks_user_namespaces;
 use cases::{Case, Tolerance, fits};
 use commands::ShellCommand;
 use sandbox::{Failure, Outcome, Sandbox};
@@ -174,6 +175,9 @@ fn try_all(trials: Vec<Trial<'_>>) -> Findings {
 
 #[test]
 fn no_command_hides_a_failing_program() {
+    if lacks_user_namespaces() {
+        return;
+    }
     let (commands, cases, tolerances) = (
         commands::of_library(),
         cases::read_all(),
@@ -217,6 +221,9 @@ fn no_command_hides_a_failing_program() {
 
 #[test]
 fn each_way_to_hide_a_failure_is_found() {
+    if lacks_user_namespaces() {
+        return;
+    }
     let hiding = [
         r#"run "first | second""#,
         r#"run "first; second""#,
