@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # What `tests/all` and `.ci/run` share.
 
-# Chooses the quarter of each exhaustive sweep that runs. It changes with each commit, so that every case gets its turn.
+# Chooses the part of each exhaustive sweep that runs. It changes with each commit, so that every case gets its turn.
 export QUORATE_SAMPLE=${QUORATE_SAMPLE:-$(git rev-parse --short=8 HEAD 2>/dev/null || echo 1)}
 # Many tests wait for programs and hosts.
 export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))}

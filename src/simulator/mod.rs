@@ -326,26 +326,6 @@ impl SimulatedCluster {
         text
     }
 
-    /// Counts an act, lets happen what is planned just before it, and gives what is to go wrong with it.
-    fn count_act(&self, purpose: Purpose) -> Option<CommandFault> {
-        if purpose == Purpose::Probe {
-            return None;
-        }
-        let mut world = self.world.borrow_mut();
-        world.act_count += 1;
-        let number = world.act_count;
-        let due = world.act_faults.iter().filter(|(act, _)| *act == number);
-        let due: Vec<Fault> = due.map(|(_, fault)| fault.clone()).collect();
-        for fault in &due {
-            world.apply_fault(fault);
-        }
-        world
-            .command_faults
-            .iter()
-            .find(|(act, _)| *act == number)
-            .map(|(_, fault)| *fault)
-    }
-
     /// Cuts a node's power while its next command is under way.
     fn kill_soon(&self, node: &str) {
         let at = self.clock.now() + Duration::from_millis(25);
@@ -441,8 +421,10 @@ pub struct SimulatedTransport {
 #[async_trait(?Send)]
 impl Transport for SimulatedTransport {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
-        let fault = self.cluster.count_act(request.purpose);
-        self.cluster.carry_out(request, fault).await
+        if request.purpose != Purpose::Probe {
+            self.cluster.world.borrow_mut().act_count += 1;
+        }
+        self.cluster.carry_out(request, None).await
     }
 }
 

@@ -2,7 +2,7 @@ use std::time::Duration;
 
 use super::{count_of, good, line, request, run, shaped, stat, try_run, wait};
 use crate::inventory::NodeName;
-use crate::simulator::{CommandFault, Fault, Shape, SimulatedCluster};
+use crate::simulator::{CommandFault, Shape, SimulatedCluster};
 use crate::transport::{Answer, Answers, Clock, Person, Question, QuestionKind, StepPath, Transport};
 use crate::value::CommandLine;
 
@@ -90,9 +90,8 @@ fn acts_go_wrong_as_planned() {
     ];
     for (fault, status, runs_on) in cases {
         let cluster = SimulatedCluster::from_default();
-        cluster.world.borrow_mut().command_faults.push((2, fault));
-        good(&cluster, "node1", "true");
-        let ended = try_run(&cluster, "node3", "service pstorage-mdsd stop");
+        let stop = request("node3", "service pstorage-mdsd stop");
+        let ended = cluster.block_on(cluster.carry_out(&stop, Some(fault)));
         assert_eq!(ended.ok().map(|outcome| outcome.status), status, "{fault:?}");
         let runs = cluster.inspect().nodes["node3"].services["pstorage-mdsd"];
         assert_eq!(runs, runs_on, "{fault:?}");
@@ -271,17 +270,6 @@ fn ten_thousand_nodes_are_possible() {
             .count(),
         10_005
     );
-}
-
-#[test]
-fn faults_happen_before_the_act_they_are_planned_for() {
-    let cluster = SimulatedCluster::from_default();
-    let fault = Fault::Master { node: "node4".into() };
-    cluster.world.borrow_mut().act_faults.push((2, fault));
-    good(&cluster, "node1", "sleep 1");
-    assert_eq!(cluster.inspect().master.as_deref(), Some("node1"));
-    good(&cluster, "node1", "true");
-    assert_eq!(cluster.inspect().master.as_deref(), Some("node4"));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::time::Duration;
 use foldhash::HashMap;
 
 use super::host::Host;
-use crate::simulator::fault::{CommandFault, Fault};
+use crate::simulator::fault::Fault;
 use crate::simulator::pstorage::chunks::Storage;
 use crate::simulator::pstorage::metadata::Metadata;
 use crate::simulator::shape::{ClusterShape, Shape};
@@ -75,10 +75,6 @@ pub(in crate::simulator) struct World {
     pub log: Vec<Rc<LogLine>>,
     /// How many acts were asked for so far.
     pub act_count: usize,
-    /// What goes wrong with which act.
-    pub command_faults: Vec<(usize, CommandFault)>,
-    /// What happens to the cluster just before which act.
-    pub act_faults: Vec<(usize, Fault)>,
     pub watchdog_reboots: usize,
     /// How often a declared service was started so far.
     pub(in crate::simulator) declared_starts: u64,
@@ -115,8 +111,6 @@ impl World {
             storage: Storage::default(),
             log: Vec::new(),
             act_count: 0,
-            command_faults: Vec::new(),
-            act_faults: Vec::new(),
             watchdog_reboots: 0,
             declared_starts: 0,
             config: BTreeMap::new(),
