@@ -142,16 +142,10 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
     let Some(unknown) = named.keys().find(|name| {
         !(names.contains(name.as_str())
             || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
-            || *name == crate::transport::resume_names::REPEAT_AFTER_REPAIR
-            || *name == crate::transport::resume_names::COUNT_AS_DONE
-            || [
-                "undo-",
-                "step-",
-                crate::transport::resume_names::REPEAT_UNDONE,
-                "done-",
-            ]
-            .iter()
-            .any(|known| name.starts_with(known)))
+            || crate::transport::resume_names::is_known(name)
+            || ["undo-", "step-", "done-"]
+                .iter()
+                .any(|known| name.starts_with(known)))
     }) else {
         return Ok(());
     };

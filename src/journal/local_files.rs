@@ -18,7 +18,8 @@ const REVISION: &str = "revision";
 /// Which runs can be replayed. Raise it when the stored runs of the last release no longer resume as they are.
 const CURRENT_REVISION: &str = "4";
 
-pub(crate) fn revision_entry() -> Entry {
+/// The entry by which a run says that this version can replay it.
+pub fn revision_entry() -> Entry {
     write(0, &StepPath::default(), REVISION, [REVISION, CURRENT_REVISION])
 }
 

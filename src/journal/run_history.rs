@@ -90,6 +90,14 @@ impl RunHistory {
         self.rows.iter().any(|row| row.order == order)
     }
 
+    /// Whether it has the change of a step, but nothing of the checks at `checks`.
+    pub(crate) fn acted_without(&self, step: &StepPath, checks: &StepPath) -> bool {
+        let acts = |row: &Arc<Row>| {
+            row.path.is_in(step) && matches!(&row.what, What::Command(command) if command.acts)
+        };
+        self.rows.iter().any(acts) && !self.rows.iter().any(|row| row.path.is_in(checks))
+    }
+
     /// Reads what is known from the entries of a run.
     pub fn read<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> RunHistory {
         RunHistory::read_masked(entries, HashMap::default())

@@ -61,7 +61,7 @@ pub enum ProjectError {
     },
 
     /// It is no UTF-8.
-    #[error("`{path}` is not UTF-8 text: line {line} has bytes of another encoding")]
+    #[error("`{path}` is not UTF-8 text: line {line} has a NUL, or bytes of another encoding")]
     #[diagnostic(
         code(project::not_utf8),
         help(

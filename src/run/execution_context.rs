@@ -180,11 +180,6 @@ impl ExecutionContext {
         };
     }
 
-    /// The place for the checks of a step; `None` in an outage, which lifts them.
-    pub fn for_checks(&self, name: &str) -> Option<ExecutionContext> {
-        self.outage.is_none().then(|| self.further(name))
-    }
-
     /// The same place, further down.
     pub fn further(&self, part: &str) -> ExecutionContext {
         ExecutionContext {

@@ -54,9 +54,9 @@ impl Executor<'_> {
         if let Some(comparison) = &comparison {
             Box::pin(comparison.begin()).await?;
         }
-        let outcome = match context.node().filter(|_| !impact.is_empty()) {
-            Some(node) => {
-                let checks = context.further("its guards");
+        let checks = (!impact.is_empty()).then(|| self.unless_replayed(context, "its guards"));
+        let outcome = match (checks.flatten(), context.node()) {
+            (Some(checks), Some(node)) => {
                 Box::pin(self.pass_gate(context, &checks, node, (step, call), &impact)).await
             }
             _ => self.command(context, step, call).await,

@@ -58,7 +58,7 @@ impl Executor<'_> {
         };
         let (mut turn, mut starting, mut running, mut guarded) = (None, None, Vec::new(), Vec::new());
         if services.iter().any(needs_turn)
-            && let Some(checks) = context.for_checks("before the command")
+            && let Some(checks) = self.place_of_checks(context, "before the command")
         {
             let own_turn = unconstrained(effects.turn.lock()).await;
             self.may_take_turn(context, &statement)?;
@@ -213,7 +213,7 @@ impl Executor<'_> {
     ) -> (StepOutcome, Option<Observation>) {
         let checks = call
             .may_disconnect
-            .then(|| context.for_checks("its boot"))
+            .then(|| self.place_of_checks(context, "its boot"))
             .flatten();
         let boot = async || self.boot_id(checks.as_ref()?, context.node()?).await.ok();
         let before = boot().await;

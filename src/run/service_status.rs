@@ -98,7 +98,8 @@ impl Services<'_, '_> {
         if StepPath::is_repair(context.path.as_str()) {
             return None;
         }
-        context.for_checks(&format!("start of {}", target.name()))
+        self.run
+            .place_of_checks(context, &format!("start of {}", target.name()))
     }
 
     /// Waits for a service that ran before its start. One that did not may simply have no `status`. A later step may
@@ -144,7 +145,7 @@ impl Services<'_, '_> {
         if !self.run.plan.confirms_stop(&target.service) || self.run.is_dry_run() {
             return Ok(());
         }
-        let Some(checks) = context.for_checks(&format!("stop of {name}")) else {
+        let Some(checks) = self.run.place_of_checks(context, &format!("stop of {name}")) else {
             return Ok(());
         };
         while let Ok(UnitState::Running) = self.measure_unit(&checks, node, target).await {

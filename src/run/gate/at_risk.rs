@@ -42,7 +42,7 @@ impl Gate<'_, '_> {
         let unbudgeted = Vec::from_iter(roles.iter().filter(|it| it.service.budget.is_none()).cloned());
         let checks = unbudgeted
             .first()
-            .and_then(|_| context.for_checks("guards without a budget"));
+            .and_then(|_| self.run.place_of_checks(context, "guards without a budget"));
         let running = match checks {
             Some(checks) => Box::pin(self.at_risk(&checks, node, unbudgeted)).await?,
             None => Vec::new(),

@@ -232,7 +232,11 @@ impl<'r, 'w> Gate<'r, 'w> {
     ) -> Result<(), Interrupt> {
         let is_due =
             !self.run.state.borrow().stopped.surely_has_any_of(target, node) && !self.run.has_held_back();
-        let Some(again) = context.for_checks("checked again").filter(|_| is_due) else {
+        let Some(again) = self
+            .run
+            .place_of_checks(context, "checked again")
+            .filter(|_| is_due)
+        else {
             return Ok(());
         };
         self.ask_budget(&again, node, target).await?;

@@ -6,6 +6,28 @@ use crate::run::executor::Executor;
 use crate::value::CommandLine;
 
 impl Executor<'_> {
+    /// The place for the checks around a step; `None` in an outage, and where [`Self::unless_replayed`] skips them.
+    pub(in crate::run) fn place_of_checks(
+        &self,
+        context: &ExecutionContext,
+        name: &str,
+    ) -> Option<ExecutionContext> {
+        self.unless_replayed(context, name)
+            .filter(|_| context.outage.is_none())
+    }
+
+    /// The same for checks that an outage does not lift. A resume forgets the last probes of a run, so it may replay a
+    /// change without its checks. These would judge the host of today by a step of the past.
+    pub(in crate::run) fn unless_replayed(
+        &self,
+        context: &ExecutionContext,
+        name: &str,
+    ) -> Option<ExecutionContext> {
+        let checks = context.further(name);
+        let past = self.resume.past();
+        (!past.is_some_and(|past| past.acted_without(&context.path, &checks.path))).then_some(checks)
+    }
+
     /// Whether the walk replays a step that the run has moved past, so that it must decide as it did then.
     pub(in crate::run) fn is_history(&self, context: &ExecutionContext) -> bool {
         let Some((replay, past)) = self.resume.replay().zip(self.resume.past()) else {

@@ -18,3 +18,19 @@ pub(crate) const REPEAT_SETUP: &str = "repeat-setup";
 pub(crate) const RESEND_STEP: &str = "resend-step";
 /// A block was undone; its number follows.
 pub(crate) const REPEAT_UNDONE: &str = "repeat-undone-";
+
+/// Whether `--answer` may name one of them.
+pub(crate) fn is_known(name: &str) -> bool {
+    let all = [
+        CONTINUE_EXPORTED,
+        CONTINUE_AFTER_OTHERS,
+        RUN_NEW_STEPS,
+        COUNT_AS_DONE,
+        REPEAT_FAILED_BLOCK,
+        REPEAT_AFTER_REPAIR,
+        REPEAT_SETUP,
+        RESEND_STEP,
+    ];
+    let number = name.strip_prefix(REPEAT_UNDONE);
+    all.contains(&name) || number.is_some_and(|it| it.parse::<usize>().is_ok())
+}

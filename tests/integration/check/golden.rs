@@ -64,7 +64,8 @@ impl Project {
         let Some(text) = text.or_else(|| stdlib(name).map(str::to_owned)) else {
             return;
         };
-        let mut module = self.read(name, &format!("{name}.runbook"), &text, true);
+        let is_built_in = !name.starts_with("own-");
+        let mut module = self.read(name, &format!("{name}.runbook"), &text, is_built_in);
         module.with = with;
         for used in find_uses(&module.script) {
             self.load(&used.module.node, BTreeMap::new(), folder);

@@ -3,3 +3,4 @@
 mod effects;
 mod first_drafts;
 mod golden;
+mod names;

@@ -11,10 +11,7 @@ fn files_that_are_no_scripts_are_told_apart() {
     std::fs::create_dir(place.folder.path().join("folder")).expect("a folder");
     let cases = [
         // the file, the text of it
-        (
-            "latin.runbook",
-            "`latin.runbook` is not UTF-8 text: line 2 contains the byte 0xe9",
-        ),
+        ("latin.runbook", "`latin.runbook` is not UTF-8 text: line 2"),
         ("folder", "`folder` is a folder"),
         ("god.runbook", "there is no file `god.runbook`"),
         ("god.runbook", "did you mean `good.runbook`?"),

@@ -371,13 +371,15 @@ fn an_exported_run_is_asked_for_where_it_left() {
     let (name, _) = kept(&place);
     place.run(&["export", "-o", "run.json"]).ends(0);
     place.write("fine", "");
-    for flags in [&[][..], &["--yes"], &["--answer", "anew-exported=no"]] {
+    for flags in [&[][..], &["--yes"], &["--answer", "continue-exported=no"]] {
         let told = place.run(&[&["resume"], flags].concat());
         told.ends(8)
             .complains("was exported from this machine at 20")
             .complains("--answer continue-exported=yes");
     }
-    place.run(&["resume", "--answer", "anew-exported=yes"]).ends(0);
+    place
+        .run(&["resume", "--answer", "continue-exported=yes"])
+        .ends(0);
     let log = std::fs::read_to_string(place.folder.path().join("log"));
     assert_eq!(log.expect("it was written"), "once\n");
     // The word that it has ended lies on the nodes, and this machine is one.
@@ -577,9 +579,9 @@ fn repeated_block_sees_a_repair_by_hand() {
 }
 
 #[test]
-fn resume_questions_take_new_and_former_names() {
+fn resume_questions_take_their_answers_by_name() {
     let place = Place::new();
-    place.write("cluster.toml", this_machine("former-names"));
+    place.write("cluster.toml", this_machine("named-answers"));
     place.write(
         "a.runbook",
         "on web < run \"echo one >> log\"; undo < run \"true\" >; run \"test -e fine\" >\n",
@@ -589,17 +591,8 @@ fn resume_questions_take_new_and_former_names() {
         .run(&["resume"])
         .ends(8)
         .complains("--answer repeat-undone-1=yes");
-    // A no wins, under either name.
-    place
-        .run(&[
-            "resume",
-            "--answer",
-            "repeat-undone-1=yes",
-            "--answer",
-            "anew-1=no",
-        ])
-        .ends(8);
-    place.run(&["resume", "--answer", "anew-1=yes"]).ends(1);
+    place.run(&["resume", "--answer", "repeat-undone-1=no"]).ends(8);
+    place.run(&["resume", "--answer", "repeat-undone-1=yes"]).ends(1);
     place.write("fine", "");
     place.run(&["resume", "--answer", "repeat-undone-1=yes"]).ends(0);
     let log = std::fs::read_to_string(place.folder.path().join("log"));

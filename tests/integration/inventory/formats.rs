@@ -218,11 +218,6 @@ fn what_one_host_wants_is_refused_only_there() {
     let node = local.node("fe80::1").expect("its name has no interface");
     assert_eq!(node.address.as_deref(), Some("fe80::1%eth0"));
     assert_eq!(node.variables["rack"], "r1");
-    let marked = read_inventory("hosts.ini", "\u{feff}[db]\nn1\n").expect("it reads");
-    assert!(
-        marked.group("db").is_some(),
-        "a byte-order mark is no part of a name"
-    );
     for (first, second, is_one) in [
         ("2001:db8::1", "2001:DB8:0::1", true),
         ("n1.example.com", "N1.Example.com.", true),

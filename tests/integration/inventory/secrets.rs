@@ -455,7 +455,7 @@ fn resume_stops_at_a_step_that_may_be_a_finished_one() {
                 .contains("may repeat the finished step")
         );
         assert_eq!(place.read("node/out"), done);
-        place.run("resume --accept-changes --answer anew-secret=yes", 0);
+        place.run("resume --accept-changes --answer resend-step=yes", 0);
         assert_eq!(place.read("node/out").lines().count(), 2);
     }
 }
@@ -514,7 +514,7 @@ fn parameters_are_masked_and_restored() {
             .contains("parameter `p` contained the secret webhook")
     );
     place.replace("in/cluster.toml", "CANARY-other", "CANARY-hook");
-    place.run("resume --answer anew-exported=yes", 0);
+    place.run("resume --answer continue-exported=yes", 0);
     assert_eq!(place.read("node/out"), "x-CANARY-hook\n");
     place.search_files();
 }

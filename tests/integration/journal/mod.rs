@@ -433,7 +433,7 @@ fn what_an_undo_took_back_is_begun_anew_only_when_somebody_says_so() {
     place.write("fine", "");
     place.run(&["resume"]).ends(8);
     assert_eq!(place.read("log"), "one\nundone\n");
-    place.run(&["resume", "--answer", "anew-1=yes"]).ends(0);
+    place.run(&["resume", "--answer", "repeat-undone-1=yes"]).ends(0);
     assert_eq!(place.read("log"), "one\nundone\none\n");
     place.run(&["show"]).ends(0).says("started over after an `undo`");
 }

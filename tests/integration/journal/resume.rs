@@ -190,7 +190,7 @@ fn edits_neither_repeat_nor_skip_a_step() {
             place.write("a.runbook", &written(text));
             place.write(&format!("go-{edit}"), "");
             place
-                .run(&["resume", "--accept-changes", "--answer", "anew-edit=yes"])
+                .run(&["resume", "--accept-changes", "--answer", "run-new-steps=yes"])
                 .ends(i32::from(edit + 1 < texts.len()));
         }
         assert_eq!(

@@ -154,6 +154,7 @@ fn opening(script: &str) -> Opening {
 }
 
 fn account(script: &str, entries: Vec<Entry>) -> Account {
+    let entries = entries.into_iter().chain([quorate::journal::revision_entry()]);
     Account::of(opening(script), (1..).zip(entries).collect(), false)
 }
 

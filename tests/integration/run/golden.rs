@@ -12,7 +12,7 @@
 //! * `# because: TEXT`: the message of the failure contains this. Events name neither a budget that refuses, nor which
 //!   check of a guard does. Choose a number, a name or a term, and no sentence.
 //!
-//! `UPDATE_GOLDEN=1 cargo test --test integration run::golden` writes the `.outcome` and `.out` files anew.
+//! `UPDATE_GOLDEN=1 cargo test --test integration run::golden` writes the `.outcome` and `.out` files again.
 
 mod outcome;
 

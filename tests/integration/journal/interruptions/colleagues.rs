@@ -60,7 +60,7 @@ fn resume_does_not_repeat_the_work_of_a_colleague() {
     }
     cluster.has_done("work-a work-a work-b work-c");
     cluster
-        .quorate("resume --answer anew-others=yes --skip b,c")
+        .quorate("resume --answer continue-after-others=yes --skip b,c")
         .says("skipped");
     cluster.has_done("work-a work-a work-b work-c");
 }

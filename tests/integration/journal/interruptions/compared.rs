@@ -352,7 +352,7 @@ fn failure_that_only_replays_is_no_dead_end() {
         .quorate("resume --yes")
         .ends(8)
         .says("--answer repeat-failed-block=yes");
-    cluster.quorate("resume --answer anew-failed=yes").ends(0);
+    cluster.quorate("resume --answer repeat-failed-block=yes").ends(0);
     cluster.has_done("work-a work-b work-c");
 
     let cluster = Cluster::new(&format!(
