@@ -13,9 +13,11 @@ use super::module::Module;
 use super::services::read_members;
 use crate::diagnostic::{Problems, Span, Spanned, nearest};
 use crate::library::modules_declaring;
+use crate::library::write_not_failed;
 use crate::syntax::{
     Arguments, Block, Declaration, Expression, Fact, GuardCall, Parameter, Service, ServiceAction,
-    ServiceClause, Statement, Test, Tree, TypeExpression, VerbCall, WrittenBudget, find_all, parse_script,
+    ServiceCall, ServiceClause, Statement, Test, Tree, TypeExpression, Variable, VerbCall, WrittenBudget,
+    find_all, parse_script,
 };
 
 const QUORUM: &str = "quorum";
@@ -86,7 +88,7 @@ impl<'m> Names<'m> {
         let (statements, tests) = (find_all::<Statement>(script), find_all::<Test>(script));
         statements
             .iter()
-            .any(|it| self.on_plain_units(it, module).is_some())
+            .any(|it| self.on_plain_units(it, module).is_some() || named_by_text(it, module).is_some())
             || tests.iter().any(|it| self.bare_succeeds(it).is_some())
     }
 
@@ -106,7 +108,7 @@ impl<'m> Names<'m> {
             block.extend(
                 written.flat_map(|statement| match self.on_plain_units(&statement.node, module) {
                     Some((action, arguments)) => manage_units(action, arguments, statement.span),
-                    None => vec![statement],
+                    None => vec![self.by_value(statement, module)],
                 }),
             );
         }
@@ -119,17 +121,14 @@ impl<'m> Names<'m> {
         (is_bare && call.arguments.positional.len() == 1).then_some(&call.arguments)
     }
 
-    /// The action of a statement whose services are all plain systemd units. `stop` is left out: to notice that
-    /// something stays stopped, a run needs a declared service.
+    /// The action of a statement whose services are all plain systemd units.
     fn on_plain_units<'s>(
         &self,
         statement: &'s Statement,
         module: &Module,
     ) -> Option<(&'static str, &'s Arguments)> {
         let (action, arguments) = match statement {
-            Statement::Service(call)
-                if matches!(call.action.node, ServiceAction::Start | ServiceAction::Restart) =>
-            {
+            Statement::Service(call) if call.action.node != ServiceAction::Status => {
                 (call.action.node.word(), &call.arguments)
             }
             Statement::Verb(call) if call.name.node == RELOAD && !self.verbs.contains(RELOAD) => {
@@ -153,6 +152,27 @@ impl<'m> Names<'m> {
         };
         let are_plain = !arguments.positional.is_empty() && arguments.positional.iter().all(names_units);
         are_plain.then_some((action, arguments))
+    }
+
+    /// `restart $unit` manages the service of that name if there is one, and otherwise the plain unit.
+    fn by_value(&self, statement: Spanned<Statement>, module: &Module) -> Spanned<Statement> {
+        let Some((call, variable)) = named_by_text(&statement.node, module) else {
+            return statement;
+        };
+        let mut names = Vec::from_iter(self.services.iter().map(|it| format!("'{it}'")));
+        names.sort();
+        let text = format!(
+            "if (${} | split '.' | last) in ['' {}] < >",
+            variable.full_name(),
+            names.join(" ")
+        );
+        let mut choice = parse_at(&text, call.arguments.positional[0].span).remove(0);
+        let plain = manage_units(call.action.node.word(), &call.arguments, statement.span);
+        choice.span = statement.span;
+        if let Statement::If { body, otherwise, .. } = &mut choice.node {
+            (*body, *otherwise) = (vec![statement], Some(plain));
+        }
+        choice
     }
 
     /// A slip of the hand, or a forgotten `use`, must not cost a service its guards.
@@ -200,6 +220,54 @@ impl<'m> Names<'m> {
     }
 }
 
+/// A statement whose only name is a variable that holds a text, and so may be no service.
+fn named_by_text<'s>(statement: &'s Statement, module: &Module) -> Option<(&'s ServiceCall, &'s Variable)> {
+    let Statement::Service(call) = statement else {
+        return None;
+    };
+    let [
+        Spanned {
+            node: Expression::Variable(variable),
+            ..
+        },
+    ] = &call.arguments.positional[..]
+    else {
+        return None;
+    };
+    let is_text = match &variable.fields[..] {
+        [] => holds_text(&variable.name.node, module, false),
+        _ => variable.name.node == "node",
+    };
+    (is_text && call.action.node != ServiceAction::Status).then_some((call, variable))
+}
+
+/// Whether all that sets a variable gives it a text, or a list of texts.
+fn holds_text(name: &str, module: &Module, is_list: bool) -> bool {
+    let (script, mut found) = (&module.script.statements, Vec::new());
+    let is_string = |kind: &TypeExpression| matches!(kind, TypeExpression::Name(it) if it == "string");
+    for parameter in find_all::<Parameter>(script)
+        .iter()
+        .filter(|it| it.name.node == name)
+    {
+        found.push(match &parameter.kind.node {
+            TypeExpression::List(item) => is_list && is_string(item),
+            kind => !is_list && is_string(kind),
+        });
+    }
+    for statement in find_all::<Statement>(script) {
+        match statement {
+            Statement::Let { name: own, value } if own.node == name => {
+                found.push(!is_list && matches!(value.node, Expression::Text(_) | Expression::Command(_)));
+            }
+            Statement::For { name: own, list, .. } if own.node == name => found.push(
+                !is_list && matches!(&list.node, Expression::Variable(it) if holds_text(&it.name.node, module, true)),
+            ),
+            _ => {}
+        }
+    }
+    !found.is_empty() && !found.contains(&false)
+}
+
 fn is_unit_name(name: &str) -> bool {
     name.starts_with(|first: char| first.is_ascii_alphanumeric())
         && name
@@ -212,7 +280,10 @@ fn manage_units(action: &str, arguments: &Arguments, at: Span) -> Block {
     let mut steps = Block::new();
     for word in &arguments.positional {
         let unit = match &word.node {
-            Expression::Variable(it) => format!("${}", it.name.node),
+            Expression::Variable(it) => match it.fields.is_empty() {
+                true => format!("${}", it.name.node),
+                false => format!("${{{}}}", it.full_name()),
+            },
             other => constant_text(other).unwrap_or_default(),
         };
         let mut run = parse_at(
@@ -220,7 +291,11 @@ fn manage_units(action: &str, arguments: &Arguments, at: Span) -> Block {
             Span::new(at.start, word.span.end),
         );
         let active = format!(r#"(succeeds "systemctl is-active --quiet {unit}" no=[3 4])"#);
-        let mut wait = parse_at(&format!("wait up to 30s until {active} holding 3s"), word.span);
+        let wait = format!(
+            "wait up to 30s until {active} holding 3s as long as ({})",
+            write_not_failed(&unit)
+        );
+        let mut wait = parse_at(if action == "stop" { "" } else { &wait }, word.span);
         for statement in run.iter_mut().chain(&mut wait) {
             match &mut statement.node {
                 Statement::Command(call) => call.named.clone_from(&arguments.named),

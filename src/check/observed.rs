@@ -116,12 +116,17 @@ impl Program {
 
     /// Whether a user's command may do more than read and write files.
     pub(crate) fn is_opaque(&self, call: &CommandCall, arguments: &[(String, Value)]) -> bool {
+        self.opacity_of(call, arguments) != Opacity::Plain
+    }
+
+    /// The commands of standard modules count as plain: their modules say what they do.
+    pub(crate) fn opacity_of(&self, call: &CommandCall, arguments: &[(String, Value)]) -> Opacity {
         let Some(known) = self.opacity.get(&call.command.span) else {
-            return false;
+            return Opacity::Plain;
         };
         let given = self.given_command(call, arguments);
         let given = given.map(|it| opacity(&it, &self.settings.programs));
-        known.or(given) != Some(Opacity::Plain)
+        known.or(given).unwrap_or(Opacity::Unknown)
     }
 
     /// Whether a command that is a parameter takes its host down, or restarts what no module knows. `check` cannot pace it.

@@ -147,7 +147,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         again,
     } = ready;
     let is_human = report_options.format == Format::Human;
-    if is_human && !report_options.quiet && plan.acting().is_some() {
+    if is_human && !report_options.quiet && plan.acting().is_some() && !plan.names_guarded_service() {
         say(&format!("{}\n", plan.describe_guarded()));
     }
     let window = &report_options.window;

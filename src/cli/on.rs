@@ -19,7 +19,8 @@ use crate::report::NodeAnswers;
 use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::shell::{
-    CommandText, find_disruptions, has_lossy_pipe, may_disturb_host, read_command, reads_program,
+    CommandText, Opacity, find_disruptions, has_lossy_pipe, may_disturb_host, opacity, read_command,
+    reads_program,
 };
 use crate::transport::{Answers, PIPED_INPUT};
 use crate::value::write_duration;
@@ -110,6 +111,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
     let reading = read_command(&CommandText::given(&flags.command.join(" "), 0));
     let environment = RunEnvironment {
         doubts_probe: may_disturb_host(&reading, &plan.program.settings.programs),
+        tries_probe: opacity(&reading, &plan.program.settings.programs) == Opacity::Unknown,
         ..RunEnvironment::default()
     };
     if !flags.is_for_people() {

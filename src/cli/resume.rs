@@ -7,7 +7,7 @@ use super::conduct::{Ready, ReportOptions, carry_out};
 use super::exit::{Exit, Stop};
 use super::parameters::Settings;
 use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
-use super::resume_questions::{Confirmations, ask_for_exported, list_edited_steps};
+use super::resume_questions::{Confirmations, list_edited_steps};
 use super::run::{asks_on_failure, check_answers, check_ssh_config, read_answers};
 use super::show::find_run;
 use super::streams::{error_style, print, say};
@@ -58,11 +58,6 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     if !changes.told.is_empty() {
         say(&changes.told);
         may_repeat = list_edited_steps(&interrupted, &plan, &step_names);
-        if !flags.accept_changes && !flags.dry_run {
-            return Err(Stop::Usage(format!(
-                "run {run} was not resumed because of the changes listed above; use --accept-changes to continue anyway"
-            )));
-        }
     }
     let named = read_answers(&flags.answer)?;
     check_answers(&named, &plan)?;
@@ -75,13 +70,15 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     for hosts in &flags.skip {
         left_out.insert_all(&read_limit(hosts, project.inventory())?);
     }
+    let lacks_acceptance = !changes.told.is_empty() && !flags.accept_changes && !flags.dry_run;
     let confirmations = Confirmations {
         project: &project,
         answers: &answers,
         is_dry_run: flags.dry_run,
+        missing: Vec::from_iter(lacks_acceptance.then(|| "--accept-changes".to_owned())).into(),
     };
     let repeats = "the new steps may repeat the work of the old steps listed above. Run them anyway?";
-    if (!flags.dry_run && !ask_for_exported(&interrupted, &project, &report_options.connection, &answers)?)
+    if !confirmations.ask_for_exported(&interrupted, &report_options.connection)?
         || (may_repeat && !confirmations.ask(crate::transport::resume_names::RUN_NEW_STEPS, repeats)?)
     {
         return Ok(Exit::Run(8));
@@ -107,11 +104,29 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
             || left_out.contains(&node)
             || interrupted.past().aftermath.left_out.contains_key(&node)
     };
-    let Some(repaired) = confirmations.ask_for_repaired(&interrupted, (&plan, &step_names), is_settled)?
-    else {
-        return Ok(Exit::Run(8));
-    };
+    let repaired = confirmations.ask_for_repaired(&interrupted, (&plan, &step_names), is_settled)?;
     to_repeat.extend(repaired);
+    if !confirmations.missing.borrow().is_empty() {
+        if let Some((name, found)) = project.find_rival(&interrupted.account, &report_options.connection)
+            && !answers.named.contains_key(name)
+        {
+            confirmations.note_missing(name, &format!("{found}. Continue anyway?"));
+        }
+        let mut needed = Vec::from_iter(flags.accept_changes.then(|| "--accept-changes".to_owned()));
+        needed.extend(flags.skip.iter().map(|it| format!("--skip {}", quote(it))));
+        needed.extend(flags.answer.iter().map(|it| format!("--answer {}", quote(it))));
+        needed.extend(confirmations.missing.take());
+        needed.dedup();
+        say(&format!(
+            "nothing was started; if you agree to the above, continue with: quorate resume {run}{again} {}\n",
+            needed.join(" ")
+        ));
+        return Ok(if lacks_acceptance {
+            Exit::Usage
+        } else {
+            Exit::Run(8)
+        });
+    }
     let opening = interrupted.opening();
     let options = RunOptions {
         limit: prepared.limit,
@@ -196,6 +211,9 @@ fn write_again(flags: &ResumeFlags) -> String {
     }
     for written in &flags.overrides {
         again.push_str(&format!(" --override {}", quote(written)));
+    }
+    if flags.yes {
+        again.push_str(" --yes");
     }
     again
 }

@@ -1,52 +1,16 @@
 //! What a resume asks before it takes the lock.
 
+use std::cell::RefCell;
 use std::collections::HashSet;
 
 use super::exit::Stop;
 use super::streams::say;
-use crate::driver::{ConnectionOptions, Interrupted, ask_person, put_question};
+use crate::driver::{ConnectionOptions, Interrupted, put_question};
 use crate::inventory::NodeSet;
 use crate::plan::{Plan, StepNames, describe_step, steps_within};
 use crate::project::Project;
 use crate::report::neutralise_text;
-use crate::transport::{Answer, Answers, Question, QuestionKind, StepPath, resume_names};
-
-/// Asks before a run goes on here that was exported, since it may have been finished elsewhere; whether it may.
-pub(super) fn ask_for_exported(
-    interrupted: &Interrupted,
-    project: &Project,
-    connection: &ConnectionOptions,
-    answers: &Answers,
-) -> Result<bool, Stop> {
-    let Some(handed) = interrupted.given_away() else {
-        return Ok(true);
-    };
-    let run = &interrupted.opening().run;
-    let ended = match project.find_end(run, connection) {
-        Some((who, when)) => format!("the nodes report that {who} finished it elsewhere at {when}"),
-        None => "someone may have finished the run elsewhere, using the exported file".to_owned(),
-    };
-    let question = Question {
-        // `--yes` is said of the questions of the runbook, and does not answer it.
-        kind: QuestionKind::Irreversible,
-        name: resume_names::CONTINUE_EXPORTED.to_owned(),
-        text: format!(
-            "{run} was exported from this machine at {} by {}, and {ended}. Resuming here would repeat that work. Continue anyway?",
-            handed.when, handed.who
-        ),
-        node: None,
-        rehearsed_as: None,
-        path: StepPath::default(),
-    };
-    let is_wanted = ask_person(project, answers, &question)?;
-    if !is_wanted {
-        say(&format!(
-            "nothing was started: {}\nto import the work done elsewhere, run `quorate export {run} -o FILE` on that machine, then `quorate resume --from FILE` here\nif nobody has continued the run, pass --answer {}=yes\n",
-            question.text, question.name
-        ));
-    }
-    Ok(is_wanted)
-}
+use crate::transport::{Answer, Answers, Person, Question, QuestionKind, StepPath, resume_names};
 
 /// Shows the changes that have no match in the run's former text. Returns whether a new one may repeat an old one.
 pub(super) fn list_edited_steps(interrupted: &Interrupted, plan: &Plan, names: &StepNames) -> bool {
@@ -82,9 +46,46 @@ pub(super) struct Confirmations<'c> {
     pub project: &'c Project,
     pub answers: &'c Answers,
     pub is_dry_run: bool,
+    /// The flags that would answer what nobody has answered. All are named at once.
+    pub missing: RefCell<Vec<String>>,
 }
 
 impl Confirmations<'_> {
+    /// Asks before a run goes on here that was exported, since it may have been finished elsewhere.
+    pub fn ask_for_exported(
+        &self,
+        interrupted: &Interrupted,
+        connection: &ConnectionOptions,
+    ) -> Result<bool, Stop> {
+        let Some(handed) = interrupted.given_away().filter(|_| !self.is_dry_run) else {
+            return Ok(true);
+        };
+        let run = &interrupted.opening().run;
+        let ended = match self.project.find_end(run, connection) {
+            Some((who, when)) => format!("the nodes report that {who} finished it elsewhere at {when}"),
+            None => "someone may have finished the run elsewhere, using the exported file".to_owned(),
+        };
+        let text = format!(
+            "{run} was exported from this machine at {} by {}, and {ended}. Resuming here would repeat that work; to import it, run `quorate export {run} -o FILE` on that machine, then `quorate resume --from FILE` here. Continue anyway?",
+            handed.when, handed.who
+        );
+        // `--yes` is said of the questions of the runbook, and does not answer it.
+        self.ask_as(QuestionKind::Irreversible, resume_names::CONTINUE_EXPORTED, &text)
+    }
+
+    /// Once a flag is missing, this attempt starts nothing, so nobody is asked any more.
+    fn put(&self, question: &Question) -> Result<Answer, Stop> {
+        if !self.missing.borrow().is_empty() && self.answers.option_for(question).is_none() {
+            return Ok(Answer::Nobody);
+        }
+        Ok(put_question(self.project, self.answers, question)?)
+    }
+
+    pub fn note_missing(&self, name: &str, text: &str) {
+        say(&format!("{name}: {}\n", neutralise_text(text)));
+        self.missing.borrow_mut().push(format!("--answer {name}=yes"));
+    }
+
     pub fn ask(&self, name: &str, text: &str) -> Result<bool, Stop> {
         self.ask_as(QuestionKind::Confirm, name, text)
     }
@@ -131,18 +132,18 @@ impl Confirmations<'_> {
         Ok(Some(stuck))
     }
 
-    /// The blocks that start again because a repair may have reverted their work. `None` if an answer is missing.
+    /// The blocks that start again because a repair may have reverted their work.
     pub fn ask_for_repaired(
         &self,
         interrupted: &Interrupted,
         (plan, names): (&Plan, &StepNames),
         is_settled: impl Fn(&StepPath) -> bool,
-    ) -> Result<Option<Vec<StepPath>>, Stop> {
+    ) -> Result<Vec<StepPath>, Stop> {
         let mut blocks = interrupted.repaired_blocks(plan, names);
         blocks.of_packages.retain(|it| !is_settled(it));
         blocks.of_commands.retain(|it| !is_settled(it));
         let Some(first) = blocks.of_commands.first() else {
-            return Ok(Some(blocks.of_packages));
+            return Ok(blocks.of_packages);
         };
         let hosts = NodeSet::from_iter(blocks.of_commands.iter().filter_map(|it| Some(it.node()?.into())));
         let work = neutralise_text(&interrupted.finished_commands(first, plan, names).join("; "));
@@ -160,32 +161,26 @@ impl Confirmations<'_> {
         // `--yes` promises that nothing is asked, and a repetition may do harm.
         let is_asked = (!self.answers.yes && !self.is_dry_run) || self.answers.named.contains_key(name);
         let answer = match is_asked {
-            true => put_question(self.project, self.answers, &question)?,
+            true => self.put(&question)?,
             false => Answer::Nobody,
         };
         match answer {
             Answer::Yes => blocks.of_packages.extend(blocks.of_commands),
             Answer::No => {}
             _ if blocks.needs_answer && !self.is_dry_run => {
-                let text = &question.text;
-                say(&format!(
-                    "nothing was started: {text}\npass --answer {name}=yes, or =no\n"
-                ));
-                return Ok(None);
+                self.note_missing(
+                    name,
+                    &format!("{} (`=no` counts the work as done)", question.text),
+                );
             }
             _ => say(&format!(
                 "warning: `{work}` counts as done on {hosts}; after a rollback there, it needs --answer {name}=yes or a new run\n"
             )),
         }
-        Ok(Some(blocks.of_packages))
+        Ok(blocks.of_packages)
     }
 
     fn ask_as(&self, kind: QuestionKind, name: &str, text: &str) -> Result<bool, Stop> {
-        let or_yes = if kind == QuestionKind::Confirm {
-            " or --yes"
-        } else {
-            ""
-        };
         let question = Question {
             kind,
             name: name.to_owned(),
@@ -198,14 +193,15 @@ impl Confirmations<'_> {
             say(&format!("resuming would ask ({name}): {}\n", question.text));
             return Ok(true);
         }
-        let is_wanted = ask_person(self.project, self.answers, &question)?;
-        if !is_wanted {
-            say(&format!(
-                "nothing was started: {}\nanswer at a terminal, or pass --answer {name}=yes{or_yes}\n",
-                question.text
-            ));
+        match self.put(&question)? {
+            Answer::Yes => {}
+            Answer::Nobody => self.note_missing(name, &question.text),
+            _ => {
+                say(&format!("nothing was started: {}\n", question.text));
+                return Ok(false);
+            }
         }
-        Ok(is_wanted)
+        Ok(true)
     }
 
     /// The blocks and steps that start again because an `undo` or `finally` has run; `None` if somebody objects.

@@ -105,7 +105,7 @@ pub(super) fn prepare_opened(
         dropped: prepared.dropped,
         journaled,
         is_resumed: false,
-        again: String::new(),
+        again: if flags.yes { " --yes" } else { "" }.to_owned(),
     })
 }
 

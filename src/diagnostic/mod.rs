@@ -16,6 +16,7 @@ pub use problems::{Problem, Problems};
 pub use render::{Style, render_problems};
 pub(crate) use render::{render_json, render_problem};
 pub(crate) use screen::keep_on_one_row;
+pub(crate) use source_map::GENERATED;
 pub use source_map::SourceMap;
 pub(crate) use source_map::{SourceFile, SourceLocation};
 pub use span::{Span, Spanned};

@@ -88,6 +88,15 @@ impl std::fmt::Debug for Located<'_> {
 
 impl std::fmt::Display for Located<'_> {
     fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        // Its place is not shown, so it names the table and the words that it is about.
+        let at = self
+            .problem
+            .span()
+            .filter(|it| self.problem.finding.source_code().is_none() && self.sources.is_generated(*it));
+        if let Some((at, place)) = at.and_then(|at| Some((at, self.sources.place(at)?))) {
+            let words = self.sources.text(at).lines().next().unwrap_or_default();
+            out.write_str(&neutralise_text(&format!("in {place}, at `{words}`: ")))?;
+        }
         out.write_str(&neutralise_text(&self.problem.finding.to_string()))
     }
 }
@@ -109,7 +118,12 @@ impl miette::Diagnostic for Located<'_> {
     }
 
     fn labels(&self) -> Option<Box<dyn Iterator<Item = miette::LabeledSpan> + '_>> {
-        self.problem.finding.labels()
+        let is_own = self.problem.finding.source_code().is_some();
+        let is_written = move |label: &miette::LabeledSpan| {
+            let start = label.offset() as u32;
+            is_own || !self.sources.is_generated(super::Span::new(start, start))
+        };
+        Some(Box::new(self.problem.finding.labels()?.filter(is_written)))
     }
 
     fn source_code(&self) -> Option<&dyn miette::SourceCode> {

@@ -63,7 +63,25 @@ pub struct SourceLocation {
     pub column: usize,
 }
 
+/// Begins the name of the text that quorate writes for a table of the inventory.
+pub(crate) const GENERATED: &str = "[services.";
+
+/// `deploy.runbook:3`. A generated text has no lines that anybody could look up.
+impl std::fmt::Display for SourceLocation {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.file.starts_with(GENERATED) {
+            true => out.write_str(&self.file),
+            false => write!(out, "{}:{}", self.file, self.line),
+        }
+    }
+}
+
 impl SourceMap {
+    pub(crate) fn is_generated(&self, span: Span) -> bool {
+        self.file_of(span.start)
+            .is_some_and(|it| it.name.starts_with(GENERATED))
+    }
+
     /// The byte at which the next text will begin.
     pub fn end(&self) -> u32 {
         self.end

@@ -106,11 +106,7 @@ impl<'a> Announcement<'a> {
     /// Names unfinished work, and for a resume the runs since its interruption. Fails unless it may continue after them.
     pub async fn review(&self, terminal: &Terminal, person: Option<&dyn Person>) -> Result<(), RunFailure> {
         let own = self.notice.borrow().clone();
-        let since = self
-            .stopped_at
-            .as_ref()
-            .map(|at| self.others.after(&own.run, at))
-            .unwrap_or_default();
+        let since = self.runs_since();
         let open = self
             .others
             .unfinished()
@@ -138,53 +134,8 @@ impl<'a> Announcement<'a> {
                 notice.describe()
             )));
         }
-        let rival = since
-            .iter()
-            .find(|it| self.is_runbook && it.runbook == own.runbook && it.arguments == own.arguments);
-        // That may have been a rollback, which the rest of this run would reverse.
-        let overlap = since
-            .iter()
-            .filter(|it| !ERRAND_TITLES.contains(&it.runbook.as_str()))
-            .find_map(|it| {
-                // A list that was cut may have any host.
-                let hosts = NodeSet::expand(&it.hosts)
-                    .map_or(self.changed.clone(), |it| it.intersection(&self.changed));
-                (!it.hosts.is_empty() && !hosts.is_empty()).then_some((it, hosts))
-            });
-        let is_ahead = |it: &&Notice| {
-            it.run == own.run
-                && it
-                    .changes
-                    .parse()
-                    .is_ok_and(|count: usize| count > self.changes.get())
-        };
-        let (name, found) = match (
-            self.others.all().filter(|_| self.was_exported).find(is_ahead),
-            rival,
-            overlap,
-        ) {
-            (Some(copy), ..) => (
-                resume_names::CONTINUE_EXPORTED,
-                format!(
-                    "an exported copy of this run was resumed elsewhere ({}), {REPEATS}",
-                    copy.describe()
-                ),
-            ),
-            (_, Some(rival), _) => (
-                resume_names::CONTINUE_AFTER_OTHERS,
-                format!(
-                    "after this run stopped, {} started {} on the same cluster, {REPEATS}",
-                    rival.owner, own.runbook
-                ),
-            ),
-            (.., Some((other, hosts))) => (
-                resume_names::CONTINUE_AFTER_OTHERS,
-                format!(
-                    "after this run stopped, {} changed {hosts} with run {}; if that was a rollback, this run would spread the change again",
-                    other.owner, other.run
-                ),
-            ),
-            _ => return Ok(()),
+        let Some((name, found)) = self.find_rival() else {
+            return Ok(());
         };
         let Some(person) = person else {
             terminal.tell(&neutralise_text(&format!("resuming would ask ({name}): {found}")));
@@ -212,6 +163,66 @@ impl<'a> Announcement<'a> {
             at: Span::default(),
             node: None,
         })
+    }
+
+    /// The runs since this one was interrupted.
+    fn runs_since(&self) -> Vec<&Notice> {
+        let stopped_at = self.stopped_at.as_ref();
+        stopped_at.map_or(Vec::new(), |at| self.others.after(&self.notice.borrow().run, at))
+    }
+
+    /// The name of the question that another run's work raises for a resume, and what was found.
+    pub fn find_rival(&self) -> Option<(&'static str, String)> {
+        let (own, since) = (self.notice.borrow(), self.runs_since());
+        let rival = since
+            .iter()
+            .find(|it| self.is_runbook && it.runbook == own.runbook && it.arguments == own.arguments);
+        // That may have been a rollback, which the rest of this run would reverse.
+        let overlap = since
+            .iter()
+            .filter(|it| !ERRAND_TITLES.contains(&it.runbook.as_str()))
+            .find_map(|it| {
+                // A list that was cut may have any host.
+                let hosts = NodeSet::expand(&it.hosts)
+                    .map_or(self.changed.clone(), |it| it.intersection(&self.changed));
+                (!it.hosts.is_empty() && !hosts.is_empty()).then_some((it, hosts))
+            });
+        let is_ahead = |it: &&Notice| {
+            it.run == own.run
+                && it
+                    .changes
+                    .parse()
+                    .is_ok_and(|count: usize| count > self.changes.get())
+        };
+        let found = match (
+            self.others.all().filter(|_| self.was_exported).find(is_ahead),
+            rival,
+            overlap,
+        ) {
+            (Some(copy), ..) => (
+                resume_names::CONTINUE_EXPORTED,
+                format!(
+                    "an exported copy of this run was resumed elsewhere ({}), {REPEATS}",
+                    copy.describe()
+                ),
+            ),
+            (_, Some(rival), _) => (
+                resume_names::CONTINUE_AFTER_OTHERS,
+                format!(
+                    "after this run stopped, {} started {} on the same cluster, {REPEATS}",
+                    rival.owner, own.runbook
+                ),
+            ),
+            (.., Some((other, hosts))) => (
+                resume_names::CONTINUE_AFTER_OTHERS,
+                format!(
+                    "after this run stopped, {} changed {hosts} with run {}; if that was a rollback, this run would spread the change again",
+                    other.owner, other.run
+                ),
+            ),
+            _ => return None,
+        };
+        Some(found)
     }
 
     /// Keeps the notice up to date while the run works, and posts its end.

@@ -3,9 +3,12 @@ use std::time::Duration;
 use futures_util::future::join_all;
 
 use super::ConnectionOptions;
+use super::colleagues::Announcement;
 use super::connection_options::open_runtime;
 use super::journal_folder::write_now;
 use crate::inventory::Inventory;
+use crate::journal::Account;
+use crate::lock::NoticeBoard;
 use crate::lock::{Action, Holder, NodeSeats, Reply, Seats};
 use crate::project::Project;
 use crate::transport::{SshTransport, Tee, Terminal, name_user};
@@ -28,21 +31,44 @@ pub(super) async fn leave_word(transport: &SshTransport, inventory: &Inventory, 
 }
 
 impl Project {
-    /// Who has brought a run that was exported to a good end, and when, as far as the nodes of the cluster know.
-    pub(crate) fn find_end(&self, run: &str, connection: &ConnectionOptions) -> Option<(String, String)> {
+    /// What `Announcement::review` would ask of a resume, so that it can be named with the other questions.
+    pub(crate) fn find_rival(
+        &self,
+        run: &Account,
+        connection: &ConnectionOptions,
+    ) -> Option<(&'static str, String)> {
+        let entries = Vec::from_iter(run.entries.iter().map(|(_, entry)| entry.clone()));
+        self.visit_nodes(connection, async |transport| {
+            let board = NoticeBoard::new(transport, self.inventory());
+            Announcement::open(board, &run.opening, &entries, None)
+                .await
+                .find_rival()
+        })?
+    }
+
+    /// Reads something from the nodes before a run has its own connections.
+    fn visit_nodes<T>(
+        &self,
+        connection: &ConnectionOptions,
+        read: impl AsyncFnOnce(&SshTransport) -> T,
+    ) -> Option<T> {
         let (inventory, terminal) = (self.inventory(), Terminal::new(None));
         let runtime = open_runtime().ok()?;
         let tee = Tee::new(None, None, std::iter::empty());
         let ssh = connection.over(&inventory.ssh, &terminal, tee.into());
         let transport = SshTransport::new(inventory.clone(), ssh);
-        let replies = runtime.block_on(async {
-            let seats = seats(&transport, inventory, run);
-            let replies =
-                join_all((0..seats.names().len()).map(|seat| seats.ask(seat, "", &Action::Look))).await;
-            transport.close().await;
-            replies
-        });
+        let found = runtime.block_on(read(&transport));
+        runtime.block_on(transport.close());
         runtime.shutdown_background();
+        Some(found)
+    }
+
+    /// Who has brought a run that was exported to a good end, and when, as far as the nodes of the cluster know.
+    pub(crate) fn find_end(&self, run: &str, connection: &ConnectionOptions) -> Option<(String, String)> {
+        let replies = self.visit_nodes(connection, async |transport| {
+            let seats = seats(transport, self.inventory(), run);
+            join_all((0..seats.names().len()).map(|seat| seats.ask(seat, "", &Action::Look))).await
+        })?;
         replies.into_iter().find_map(|reply| match reply {
             Reply::Theirs(text, _) => {
                 let word = Holder::read(&text);

@@ -244,6 +244,7 @@ impl Interrupted {
                     _ => {}
                 },
                 Entry::HandedOver(_) => {}
+                Entry::Replied(it) if !it.acts && StepPath::is_repair(&it.path) => {}
                 _ => break,
             }
         }

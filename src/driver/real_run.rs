@@ -9,13 +9,15 @@ use super::own_machine::OwnMachine;
 use super::preflight::check_installation;
 use super::signals::{EndingDrains, InFlight, Signals};
 use crate::inventory::NodeSet;
-use crate::journal::{Event, EventKind, Recorder};
+use crate::journal::{Event, EventKind, Recorder, StepPlace, TAKEN_OUT_NOTE};
 use crate::lock::AbsenceBoard;
 use crate::plan::Plan;
 use crate::report::neutralise_text;
 use crate::run::RunEnvironment;
 use crate::run::{Author, Ending, Inspector, RunOptions, look_first};
-use crate::transport::{Clock, DryTransport, Io, Person, SshTransport, Terminal, Transport, name_user};
+use crate::transport::{
+    Clock, DryTransport, Io, Person, SshTransport, StepPath, Terminal, Transport, name_user,
+};
 
 /// Half of the shortest silence.
 const RENEW_EVERY: Duration = Duration::from_secs(30);
@@ -115,6 +117,16 @@ impl RealRun<'_> {
                     self.terminal
                         .tell(&neutralise_text(&format!("note: {} {}", it.host, it.describe())));
                 }
+            }
+            // A replay must leave the same hosts out, whatever has become of them.
+            for it in shared.absences.borrow().taken_out().filter(|_| own.is_none()) {
+                let place = StepPlace {
+                    path: StepPath::read(TAKEN_OUT_NOTE),
+                    ..StepPlace::of_node(it.node())
+                };
+                let (at, text) = (Duration::ZERO, it.describe());
+                let what = EventKind::Note { place, text };
+                note(&Event { at, what });
             }
             let board = self
                 .lock

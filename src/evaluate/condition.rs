@@ -8,7 +8,7 @@ use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, Quantifier, Test, compared_with, is_written_text};
+use crate::syntax::{Arguments, Expression, Quantifier, Statement, Test, compared_with, is_written_text};
 use crate::value::{Table, Truth, Type, Value};
 
 /// How many rows that break a rule are shown.
@@ -189,6 +189,16 @@ impl Context<'_> {
             Expression::Holds(call) => self.guard(frame, call)?.reason,
             Expression::Succeeds(arguments) => self.explain_status(frame, arguments, condition)?,
             Expression::Not(inner) => self.explain_not(frame, inner)?,
+            Expression::Locally(body) => {
+                let Some(Statement::Value(inner)) =
+                    body.first().filter(|_| body.len() == 1).map(|it| &it.node)
+                else {
+                    return Ok(messages::does_not_hold(&describe(&condition.node)));
+                };
+                let mut frame = frame.clone();
+                frame.place = super::ExecutionTarget::Local;
+                self.explain(&frame, inner)?
+            }
             other => messages::does_not_hold(&describe(other)),
         })
     }
@@ -219,8 +229,13 @@ impl Context<'_> {
             Reply::Ran { status: 0, .. } => {
                 messages::probe_succeeded(&super::probe::abbreviate(&ask.command), &node)
             }
-            Reply::Ran { status, .. } => {
+            Reply::Ran {
+                status,
+                output,
+                errors,
+            } => {
                 messages::probe_ended_with(&super::probe::abbreviate(&ask.command), &node, &status)
+                    + &super::probe::error_summary(&errors, &output)
             }
             Reply::Silent(why) => {
                 messages::no_answer_to(&node, &super::probe::abbreviate(&ask.command), &why)
@@ -421,7 +436,10 @@ impl Context<'_> {
             Reply::Ran { status: 0, .. } => Truth::Yes,
             Reply::Ran { status, errors, .. } if no.contains(&Value::Int(i64::from(status))) => {
                 // "Permission denied" has the same status as "not there".
-                if crate::shell::is_complaint(&errors) && !self.program.origin(written.span).is_standard() {
+                if crate::shell::is_complaint(&errors)
+                    && !self.program.origin(written.span).is_standard()
+                    && self.program.is_users_text(written.span)
+                {
                     let (command, said) = (
                         super::probe::abbreviate(&ask.command),
                         super::probe::error_summary(&errors, ""),

@@ -346,6 +346,9 @@ impl Context<'_> {
             Value::Node(node) => match self.inventory.variable(&node, field) {
                 Some(text) => Ok(Value::text(text)),
                 None if field == "name" => Ok(Value::text(node.as_str())),
+                None if self.inventory.variables.contains_key(field) => {
+                    Ok(Value::text(self.inventory.variables[field].as_str()))
+                }
                 None => Ok(Value::unknown(messages::no_node_variable(
                     &node,
                     &plain_name(field),

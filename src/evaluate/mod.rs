@@ -33,4 +33,5 @@ pub(crate) use error::EvaluateError;
 pub(crate) use measured::{Ask, Mask};
 pub use measured::{Measured, Memo, Reply, Stop};
 pub(crate) use polarity::Polarity;
+pub(crate) use probe::abbreviate;
 pub(crate) use probe::{error_summary, gather};

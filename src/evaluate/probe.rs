@@ -306,7 +306,7 @@ impl Context<'_> {
 }
 
 /// A command for an error message. With all its TLS options it would bury the cause, so a long one is cut after a word.
-pub(super) fn abbreviate(command: &CommandLine) -> String {
+pub(crate) fn abbreviate(command: &CommandLine) -> String {
     let text = command.to_string();
     match text.bytes().take(60).rposition(|byte| byte == b' ') {
         Some(end) if text.len() > 160 => format!("{} ...", &text[..end]),

@@ -4,7 +4,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
 use crate::shell::{checked_text, has_lossy_pipe};
 use crate::syntax::{Expression, Quoting, Template, TemplatePart, Variable};
-use crate::value::{CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
+use crate::value::{CommandKind, CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
 
 impl Context<'_> {
     /// The text of a template, its values put in as they print.
@@ -238,6 +238,9 @@ impl Context<'_> {
             true => CommandLine::from_quoted(trimmed),
             false => self.own_command(trimmed),
         };
+        if self.program.declared_at(at).is_some() || trimmed.starts_with("systemctl is-active ") {
+            command.kind = CommandKind::Health;
+        }
         command.has_given_command = has_given_command;
         command.checks_pipes |= has_given_pipe;
         if !self.inventory.is_simulated {
@@ -292,9 +295,9 @@ impl Context<'_> {
         };
         let module = &*frame.module;
         if covers(&installation.root) {
-            return match self.program.origin(at).works_for_a_system() {
-                true => Privilege::RootWherePermitted,
-                false => Privilege::Root,
+            return match self.program.is_users_text(at) {
+                true => Privilege::Root,
+                false => Privilege::RootWherePermitted,
             };
         }
         let is_of_module = template.is_some_and(|template| self.program.is_module_command(module, template));

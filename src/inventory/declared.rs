@@ -37,6 +37,8 @@ pub(crate) struct DeclaredService {
     /// The commands `leave` and `back`.
     pub pool: Option<(String, String)>,
     pub watch: Option<Duration>,
+    /// How long the service may take to work again after a change.
+    pub start_limit: Option<Duration>,
 }
 
 /// One line, which a resume compares with that of its journal.
@@ -58,9 +60,11 @@ impl fmt::Display for DeclaredService {
                 write!(out, ", {key} `{}`", text.replace('\n', "\\n"))?;
             }
         }
-        match self.watch {
-            Some(watch) => write!(out, ", watch {}s", watch.as_secs()),
-            None => Ok(()),
+        for (key, time) in [("watch", self.watch), ("start-limit", self.start_limit)] {
+            if let Some(time) = time {
+                write!(out, ", {key} {}s", time.as_secs())?;
+            }
         }
+        Ok(())
     }
 }

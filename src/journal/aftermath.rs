@@ -9,7 +9,7 @@ use super::attempts::Attempts;
 use super::away::{AwayMembers, Member};
 use super::row::Row;
 use super::{DebtKind, EventKind, Record};
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::transport::StepPath;
 
 /// The path of a mark that leaves a whole host out. It is a part of the journal's format.
@@ -33,6 +33,8 @@ pub(crate) struct Aftermath {
     pub attempts: Attempts,
     /// The hosts of `resume --skip`, each with the bodies that had ended by then.
     pub left_out: HashMap<NodeName, HashSet<StepPath>>,
+    /// The hosts that were taken out during each attempt, after its first place in the journal.
+    pub taken_out: Vec<(usize, NodeSet)>,
 }
 
 impl Aftermath {

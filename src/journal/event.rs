@@ -9,6 +9,9 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::plan::StepId;
 use crate::transport::StepPath;
 
+/// How long a service of the inventory may refuse connections after a change before that is worth a line.
+pub(crate) const QUIET_WAIT: Duration = Duration::from_secs(10);
+
 /// Something that happened, and when.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event {

@@ -12,7 +12,7 @@ use super::pending_answers::PendingAnswers;
 use super::row::{OperationKey, Row, WHAT_NOW, What};
 use super::run_history::{DebtName, RunHistory, TellerName};
 use super::{EventKind, StepResult};
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::transport::{Answer, Decision, Outcome, StepPath, TransportError};
 
 /// Where a change stands in relation to the journal of its run.
@@ -156,6 +156,18 @@ impl Replay {
         self.given.set((position, at));
         self.now.set(at);
         self.left.borrow_mut().skip_to(position);
+    }
+
+    /// The hosts that were taken out when the run got the next answer of its journal; `None` if there is no further one.
+    pub fn taken_out(&self) -> Option<NodeSet> {
+        let (rows, attempts) = (self.past.rows(), &self.past.aftermath.taken_out);
+        let later = &rows[rows.partition_point(|it| it.order < self.given.get().0)..];
+        let next = later
+            .iter()
+            .find(|it| it.is_answer())
+            .filter(|_| !self.is_live())?;
+        let attempt = attempts.iter().rfind(|(order, _)| *order < next.order);
+        Some(attempt.map(|it| it.1.clone()).unwrap_or_default())
     }
 
     /// Whether all known answers were given.

@@ -19,6 +19,12 @@ pub(crate) const BLOCK_ENDED: &str = "the block ended";
 /// The last part of the path of the probe that reads a host before work on it. It is a part of the journal's format.
 pub(crate) const BEFORE_THE_WORK: &str = "before the work";
 
+/// The last part of the path of the note that says which state a failed host has. It is a part of the journal's format.
+pub(crate) const HOST_STATE: &str = "its state";
+
+/// The same for the notes that name the hosts which are taken out when an attempt begins.
+pub(crate) const TAKEN_OUT_NOTE: &str = "taken out";
+
 /// One thing that is known.
 #[derive(Debug, Clone)]
 pub(super) struct Row {

@@ -7,10 +7,10 @@ use super::aftermath::{Aftermath, WHOLE_HOST};
 use super::entry::{Answered, Marked, Replied, Sent, Settled};
 use super::later::Later;
 use super::masking::{MaskedEntry, fits};
-use super::row::{BEFORE_THE_WORK, BLOCK_ENDED};
+use super::row::{BEFORE_THE_WORK, BLOCK_ENDED, TAKEN_OUT_NOTE};
 use super::row::{Command, Fate, RETRY, Row, SKIP, WHAT_NOW, What};
 use super::{CaughtBy, DebtKind, Entry, EventKind, Record, StepPlace, StepResult, WrittenSpan};
-use crate::inventory::{MASK, NodeName};
+use crate::inventory::{MASK, NodeName, NodeSet};
 use crate::plan::StepNames;
 use crate::transport::StepPath;
 
@@ -127,6 +127,7 @@ impl RunHistory {
                 self.forget_what_nothing_followed();
                 self.exit_code = None;
                 self.is_resumed = true;
+                self.aftermath.taken_out.push((order, NodeSet::default()));
             }
             Entry::Happened(record) => self.take_record(order, record),
             Entry::Sent(sent) => self.take_sent(order, sent),
@@ -257,6 +258,14 @@ impl RunHistory {
     }
 
     fn take_record(&mut self, order: usize, record: &Record) {
+        if let EventKind::Note { place, .. } = &record.what
+            && place.path.as_str() == TAKEN_OUT_NOTE
+        {
+            let attempts = &mut self.aftermath.taken_out;
+            let mut hosts = attempts.last().map(|it| it.1.clone()).unwrap_or_default();
+            place.node.iter().for_each(|it| hosts.insert(it.clone()));
+            return attempts.push((order, hosts));
+        }
         let at = record.at_ms;
         self.last_at = self.last_at.max(at);
         self.aftermath.take(order, record);

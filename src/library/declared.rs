@@ -38,31 +38,41 @@ pub(crate) fn write_declared_module(service: &DeclaredService, module: &str) -> 
 
 /// Whether this offset in such a module lies in the part that has `works`.
 pub(crate) fn is_in_works(module: &str, offset: usize) -> bool {
-    module.find("\nguard ").is_some_and(|end| offset < end)
+    module.find("\nfact ").is_some_and(|end| offset < end)
 }
 
 fn write_health(service: &DeclaredService) -> String {
     let DeclaredService { name, group, .. } = service;
     let failures = Vec::from_iter((1..=255).map(|it| it.to_string())).join(" ");
-    let mut state = String::new();
+    let (mut state, mut checks, mut helpers) = (String::new(), String::new(), String::new());
     if let Some(works) = &service.works {
-        let question = format!(
-            "if (succeeds \"{}\" no=$_failures) < \"yes\" > else < \"no\" >",
-            escape(works)
-        );
-        let answer = if works.contains(HOST_MARK) {
-            format!("let _host = $node\n  let _answer = locally < {question} >\n  if $_answer is \"no\"")
-        } else {
-            format!("if not (succeeds \"{}\" no=$_failures)", escape(works))
+        let question = format!("(succeeds \"{}\" no=$_failures)", escape(works));
+        let check = match works.contains(HOST_MARK) {
+            true => format!("let _host = $node\n  check (locally < {question} >)"),
+            false => format!("check {question}"),
         };
-        let _ = write!(state, "{answer} <\n    \"its `works` command fails\"\n  > else ");
+        let _ = write!(helpers, "\nguard _{name}-answers <\n  {check}\n>\n");
+        let _ = write!(
+            state,
+            "if not holds _{name}-answers <\n    \"its `works` command fails\"\n  > else "
+        );
+        let _ = writeln!(checks, "  check holds _{name}-answers");
     }
     if let Some(unit) = &service.unit {
         let unit = crate::value::quote(unit);
+        let question = format!("(succeeds \"systemctl is-active --quiet {unit}\" no=[1 3 4])");
         let _ = write!(
             state,
-            "if not (succeeds \"systemctl is-active --quiet {unit}\" no=[1 3 4]) <\n    \"its unit is not active\"\n  > else "
+            "if not {question} <\n    \"its unit is not active\"\n  > else "
         );
+        let _ = writeln!(checks, "  check {question} else \"its unit is not active\"");
+        helpers += &format!(
+            "\nguard _{name}-may-start <\n  check {} else \"its unit has failed\"\n>\n",
+            write_not_failed(&unit)
+        );
+    }
+    if checks.is_empty() {
+        checks = format!("  check {name}-state is \"works\"\n");
     }
     state += if state.is_empty() {
         "probe \"echo works\""
@@ -72,7 +82,7 @@ fn write_health(service: &DeclaredService) -> String {
     format!(
         r#"
 let _failures = [{failures}]
-
+{helpers}
 ## `works`, or why {name} does not work on this node.
 fact {name}-state: string <
   {state}
@@ -83,9 +93,7 @@ fact {name}-states: table(node: node, value: string) < on {group} in parallel < 
 
 ## {name} works on this node.
 guard {name}-works <
-  let _state = {name}-state
-  check $_state is "works" else "{name} does not work on $node: $_state"
->
+  {checks}>
 
 ## {name} works on all its hosts.
 guard healthy <
@@ -95,6 +103,11 @@ guard healthy <
 >
 "#
     )
+}
+
+/// The condition that systemd has not given up on a unit, so that it is worth waiting for.
+pub(crate) fn write_not_failed(unit: &str) -> String {
+    format!("(probe \"systemctl is-active {unit}\" ok=[0 1 3 4]) is not \"failed\"")
 }
 
 fn write_service(service: &DeclaredService, member: &str, command: &str) -> String {
@@ -109,7 +122,10 @@ fn write_service(service: &DeclaredService, member: &str, command: &str) -> Stri
     let after_start = if is_pool {
         String::new()
     } else {
-        format!("  after start < {} >\n", wait_for(name, "5m"))
+        format!(
+            "  after start < {} >\n",
+            wait_for(service, &start_limit(service), " holding 5s")
+        )
     };
     format!(
         r#"
@@ -131,7 +147,7 @@ fn write_take_out(service: &DeclaredService, verb: &str) -> String {
     } else {
         ""
     };
-    let wait = wait_for(name, "5m");
+    let wait = wait_for(service, &start_limit(service), " holding 5s");
     let Some((leave, back)) = &service.pool else {
         return format!(
             r#"
@@ -143,7 +159,11 @@ verb on-leave-{verb} <
 "#
         );
     };
-    let (leave, back, short_wait) = (write_command(leave), write_command(back), wait_for(name, "30s"));
+    let (leave, back, short_wait) = (
+        write_command(leave),
+        write_command(back),
+        wait_for(service, "30s", " holding 5s"),
+    );
     let stays_out = format!("{name} does not work on $node, so the host stays out");
     // After this `undo`, a resume repeats the host's block, so that `back` runs again.
     let again = format!(
@@ -192,17 +212,15 @@ fn write_watch(service: &DeclaredService) -> String {
             write_duration(time),
             write_duration(time * 2 + std::time::Duration::from_secs(60)),
         );
-        watch = "; on-disturbed";
+        watch = "\n      undo < > else < on-first-return >";
         text = format!(
             r#"
 ## Only the first host: {name} must keep working for {time}.
 verb on-first-return < wait up to {limit} until {name}-works holding {time} every 1s as long as {name}-works >
-
-## Only if something has restarted on this node, or other hosts follow.
-verb on-disturbed < on-first-return >
 "#
         );
     }
+    let wait = wait_for(service, &start_limit(service), "");
     text + &format!(
         r#"
 verb on-failing-host < note "{name} does not work on $node before this block, so quorate cannot check the result" >
@@ -211,24 +229,37 @@ verb on-failing-host < note "{name} does not work on $node before this block, so
 verb on-changing-block <
   undo with caller
   if $node in {group} <
-    if holds {name}-works <
-      undo < > else <
-        if not holds {name}-works < wait up to 5m until {name}-works every 1s >{watch}
-      >
+    if holds {name}-works <{watch}
+      undo < > else < {wait} >
     > else < on-failing-host >
   >
 >
 
 verb by-hand-on-changing-block <
   undo with caller
-  if $node in {group} < undo < > else < wait up to 5m until {name}-works every 1s{watch} > >
+  if $node in {group} <{watch}
+    undo < > else < {wait} >
+  >
 >
 "#
     )
 }
 
-fn wait_for(name: &str, limit: &str) -> String {
-    format!("wait up to {limit} until {name}-works holding 5s every 1s")
+fn start_limit(service: &DeclaredService) -> String {
+    // It must then keep working for 5s.
+    let limit = service
+        .start_limit
+        .map(|it| it + std::time::Duration::from_secs(5));
+    limit.map_or("5m".to_owned(), write_duration)
+}
+
+fn wait_for(service: &DeclaredService, limit: &str, holding: &str) -> String {
+    let name = &service.name;
+    let wait = format!("wait up to {limit} until {name}-works{holding} every 1s");
+    match service.unit {
+        Some(_) => format!("{wait} as long as _{name}-may-start"),
+        None => wait,
+    }
 }
 
 fn write_command(command: &str) -> String {

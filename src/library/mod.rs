@@ -38,7 +38,7 @@ pub(crate) use contents::ModuleEntry;
 pub use contents::list_module;
 pub(crate) use daemon::{RELAY_PROGRAM, may_leave_daemon};
 pub(crate) use declared::{
-    DECLARED_MARK, declared_heading, is_in_works, write_declared_module, write_with_host,
+    DECLARED_MARK, declared_heading, is_in_works, write_declared_module, write_not_failed, write_with_host,
 };
 pub(crate) use error::{FilterError, show_line};
 pub(crate) use host::{

@@ -41,7 +41,10 @@ impl Walker<'_> {
             .into_iter()
             .filter(|it| it.command.is_own || !is_script(&it.command))
         {
-            let mut line = Line::new(ask.command.as_str(), ask.command.runs_as_root(scope.as_root));
+            let mut line = Line::new(
+                ask.command.as_str(),
+                ask.command.runs_as_root(scope.as_root && ask.node.is_some()),
+            );
             if runs_in_bash(&ask.command) {
                 line.run_in_bash(ask.command.as_str());
             }

@@ -209,9 +209,9 @@ impl Walker<'_> {
             .words
             .resolver
             .stand_in(scope, text.clone(), Default::default(), None);
-        let mut line = self.line_on(scope, &text, sent.runs_as_root(scope.as_root));
+        let mut line = self.line_on(scope, &text, sent.runs_as_root(scope.is_root()));
         line.read_from(&operands.file);
-        let as_root = sent.runs_as_root(scope.as_root);
+        let as_root = sent.runs_as_root(scope.is_root());
         let item = |content| Item::new(self.step, content);
         if operands.is_folder {
             let advice = format!(

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use super::item::{Content, Item};
 use super::line::Line;
 use super::variables::{Bindings, Variables};
-use crate::check::conventions::{ON_DISTURBED, ON_FIRST_RETURN};
+use crate::check::conventions::ON_FIRST_RETURN;
 use crate::check::{Origin, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::plan::resolve::{Part, Resolved, Role, Scope};
@@ -556,9 +556,6 @@ impl<'p> Walker<'p> {
                 "copy" if is_of_files => self.write_copy(inner),
                 _ if program.is_check_verb(verb, ON_FIRST_RETURN) => {
                     self.titled("only for the first host", body)
-                }
-                _ if program.is_check_verb(verb, ON_DISTURBED) => {
-                    self.titled("if this block may have put a change into effect", body)
                 }
                 _ => self.steps(body),
             });

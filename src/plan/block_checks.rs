@@ -106,6 +106,16 @@ impl OnStep {
         })
     }
 
+    pub(crate) fn takes_down(&self) -> bool {
+        steps_within(&self.body).any(|step| match &step.kind {
+            StepKind::Service(call) => {
+                matches!(call.action.node, ServiceAction::Stop | ServiceAction::Restart)
+            }
+            StepKind::Reboot(_) | StepKind::Losing(..) => true,
+            _ => false,
+        })
+    }
+
     /// Whether the runbook changes nothing after this statement.
     pub(crate) fn is_last_change(&self, plan: &Plan) -> bool {
         let mut changes = plan.steps.iter().filter(|it| it.acts());
@@ -135,12 +145,6 @@ impl OnStep {
         matches!(last.map(|it| &it.kind), Some(StepKind::Service(call))
             if matches!(call.action.node, ServiceAction::Start | ServiceAction::Restart)
                 && call.arguments.positional.iter().any(|it| describe(&it.node) == service.name))
-    }
-
-    /// Whether the first host of such a block gets the `watch` of its services.
-    pub(crate) fn may_activate(&self, plan: &Plan) -> bool {
-        let mut services = plan.inventory.installation.services.iter();
-        services.any(|it| it.watch.is_some()) && !self.checked_groups(plan).is_empty() && self.activates(plan)
     }
 
     /// Whether the user's own steps change a host, and nothing says that it may differ afterwards. A reboot and

@@ -82,12 +82,20 @@ fn lay_out(
     arguments: Vec<(String, Value)>,
     is_by_hand: bool,
 ) -> Result<Plan, PlanError> {
-    let mut builder = Builder::new(&program, &inventory, &arguments);
-    builder.is_by_hand = is_by_hand;
     let module = program.module.clone();
+    let new_builder = || Builder {
+        is_by_hand,
+        ..Builder::new(&program, &inventory, &arguments)
+    };
+    // The steps that the operator has written get the first numbers, so they are counted first.
+    let mut builder = new_builder();
+    builder.next_written = Some(0);
+    builder.steps(&module, &program.body)?;
+    let step_count = builder.next_written.unwrap_or_default();
+    let mut builder = new_builder();
+    (builder.next_written, builder.next) = (Some(0), step_count);
     let steps = builder.steps(&module, &program.body)?;
-    // Hooks are numbered after the script's own steps: they are asked many times, or never.
-    let step_count = builder.next;
+    builder.next_written = None;
     builder.taken_out = TakenOut::never();
     let mut hooks = HashMap::new();
     for service in program.all_services() {
@@ -232,6 +240,8 @@ pub(super) struct Builder<'a> {
     pub taken_out: TakenOut,
     /// The services that the script has stopped above and not started since, after their nodes, all as written.
     pub stopped: Vec<(String, String)>,
+    /// The next number for a step that the operator has written; `None` in hooks. All others get `next`.
+    next_written: Option<u32>,
     next: u32,
     /// How many questions of each kind there are so far: `confirm-1`, `manual-1`, `outage-1`.
     names: BTreeMap<&'static str, u32>,
@@ -291,6 +301,7 @@ impl<'a> Builder<'a> {
             texts: Vec::from_iter(texts.map(|(name, value)| (name.clone(), value.to_string()))),
             taken_out: TakenOut::default(),
             stopped: Vec::new(),
+            next_written: None,
             next: 0,
             names: BTreeMap::new(),
             done_when: None,
@@ -316,21 +327,38 @@ impl<'a> Builder<'a> {
         let last_irreversible = block.iter().rposition(is_irreversible);
         for (index, statement) in block.iter().enumerate() {
             steps.extend(self.keeping_steps(module, statement)?);
-            let (id, span) = (self.next_id(), statement.span);
+            let span = statement.span;
             if owns_cleanups && let Some(kind) = self.around_stop(module, &block[index..])? {
+                let id = self.next_id();
                 steps.push(Step { id, span, kind });
                 break;
             }
             // Whether something that cannot be taken back comes later, here or in what encloses this.
             let outer = self.irreversible_later;
             self.irreversible_later = outer || last_irreversible.is_some_and(|last| last > index);
-            let kind = self.kind_with_take_out(module, statement);
+            // A statement that stands for several steps has one number.
+            let is_implied = block[..index].last().is_some_and(|it| it.span.holds(span));
+            let id = self.id_of(span, is_implied);
+            let kind = self.kind_with_take_out(module, statement, id);
             self.irreversible_later = outer;
             if let Some(kind) = kind? {
+                let is_wrapper =
+                    matches!(&kind, StepKind::Losing(services, _) if super::is_take_out(services));
+                let id = if is_wrapper { self.next_id() } else { id };
                 steps.push(Step { id, span, kind });
             }
         }
         Ok(steps)
+    }
+
+    fn id_of(&mut self, at: Span, is_implied: bool) -> StepId {
+        let is_written =
+            !is_implied && !self.program.origin(at).is_standard() && self.program.is_users_text(at);
+        let Some(next) = self.next_written.as_mut().filter(|_| is_written) else {
+            return self.next_id();
+        };
+        *next += 1;
+        StepId(*next - 1)
     }
 
     pub fn next_id(&mut self) -> StepId {

@@ -4,11 +4,14 @@ use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use super::describe_step;
 use super::resolve::{Command, Part, Resolver, Scope, When, for_each_part};
 use super::unit_owners::bypass_by_unit;
 use super::watched::{POOLS, watched_groups};
 use super::{NodeLimit, OnStep, Plan, ServiceTarget, Step, StepId, StepKind, service_key, steps_within};
+use crate::check::Origin;
 use crate::check::ServiceDefinition;
+use crate::check::conventions::ON_LEAVE_POOLS;
 use crate::diagnostic::Span;
 use crate::evaluate::Groups;
 use crate::inventory::{NodeName, NodeSet};
@@ -56,7 +59,14 @@ impl Plan {
         watched_groups(&self.program, &self.inventory)
     }
 
-    /// The steps that take a host out of its pools, once a watched command is known to restart something.
+    /// Whether a host that leaves this pool gets no traffic. A declared service without `leave` only counts it as down.
+    pub(crate) fn can_drain(&self, pool: &ServiceDefinition) -> bool {
+        let verb = self.program.leaving_verb(&pool.module, ON_LEAVE_POOLS);
+        let mut calls = steps_within(self.drain());
+        calls.any(|step| step.acts() && matches!((&step.kind, verb), (StepKind::Verb { verb: called, .. }, Some(verb)) if called.span == verb.span))
+    }
+
+    /// The steps that take a host out of its pools for an unknown command, or for a rollback.
     pub(crate) fn drain(&self) -> &[Step] {
         self.hooks.get(POOLS).map_or(&[], |it| &it.before_stop)
     }
@@ -102,6 +112,21 @@ impl Plan {
     pub(crate) fn needs_jump_hosts(&self) -> bool {
         self.all_steps()
             .any(|step| matches!(&step.kind, StepKind::On(on) if self.isolates_jump_hosts(on)))
+    }
+
+    /// Whether the runbook itself names a service with guards, so that the operator knows of them.
+    pub(crate) fn names_guarded_service(&self) -> bool {
+        let is_guarded = |word: &str| self.program.guarded_services().any(|it| it.name == word);
+        let mut steps =
+            steps_within(&self.steps).filter(|it| self.program.origin(it.span) == Origin::Runbook);
+        steps.any(|step| {
+            matches!(step.kind, StepKind::Service(_) | StepKind::Command(_))
+                && step.acts()
+                && describe_step(&step.kind)
+                    .split([' ', '"'])
+                    .skip(1)
+                    .any(is_guarded)
+        })
     }
 
     /// The line that tells the operator which services have guards.

@@ -51,6 +51,7 @@ impl Builder<'_> {
         &mut self,
         module: &str,
         statement: &Spanned<Statement>,
+        id: super::StepId,
     ) -> Result<Option<StepKind>, PlanError> {
         let at = statement.span;
         let plain = |it: &mut Self| it.kind(module, &statement.node, at);
@@ -77,10 +78,7 @@ impl Builder<'_> {
             }
             other => self.leaving(module, other),
         };
-        let work = |it: &mut Self| {
-            let id = it.next_id();
-            Ok(Vec::from_iter(plain(it)?.map(|kind| Step { id, span: at, kind })))
-        };
+        let work = |it: &mut Self| Ok(Vec::from_iter(plain(it)?.map(|kind| Step { id, span: at, kind })));
         let taken_out = match leaving {
             Some(mut leaving) => {
                 leaving.services.extend(unnamed.iter().cloned());

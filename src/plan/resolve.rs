@@ -54,6 +54,11 @@ impl Scope {
         self.frame.place.node()
     }
 
+    /// Whether `as root` applies here. It never reaches the operator's machine.
+    pub fn is_root(&self) -> bool {
+        self.as_root && self.frame.place != ExecutionTarget::Local
+    }
+
     /// The same with a variable; `None` is a value that only the run knows.
     pub fn with(&self, name: &str, value: Option<Value>) -> Scope {
         self.in_frame(self.frame.with(
@@ -243,6 +248,12 @@ impl<'p> Resolver<'p> {
     fn block(&self, scope: Scope, steps: &'p [Step], has_ended: &mut bool) -> Vec<Resolved<'p>> {
         let mut flow = Flow::default();
         let mut resolved = self.sequence(scope, steps, &mut flow);
+        // The undos of the runbook outlast the checks of the host.
+        let is_undo = |it: &Resolved<'_>| matches!(it.step.kind, StepKind::Undo(..));
+        let is_check =
+            |it: &Resolved<'_>| is_undo(it) && self.plan.program.declared_at(it.step.span).is_some();
+        let oldest = flow.cleanups.iter().take_while(|it| is_undo(it)).count();
+        flow.cleanups[..oldest].sort_by_key(is_check);
         resolved.extend(flow.cleanups.into_iter().rev());
         *has_ended |= flow.has_ended;
         resolved
@@ -360,7 +371,14 @@ impl<'p> Resolver<'p> {
                 parts
             }
             StepKind::If(condition, yes, no) => {
-                let truth = self.evaluate(scope, |it, frame| it.truth(frame, condition));
+                let mut truth = self.evaluate(scope, |it, frame| it.truth(frame, condition));
+                // A service of the inventory is expected to work before the block.
+                if matches!(condition.node, Expression::Holds(_))
+                    && scope.when != When::AfterFailure
+                    && self.plan.program.declared_at(step.span).is_some()
+                {
+                    truth = Ok(Truth::Yes);
+                }
                 match truth.ok().filter(|_| !scope.loses_measured(condition)) {
                     Some(Truth::Yes) => vec![self.inline(inner, yes, flow)],
                     Some(Truth::No) => vec![self.inline(inner, no, flow)],

@@ -28,7 +28,7 @@ pub struct Plan {
     pub promises: Vec<Step>,
     /// The hooks of each service, under `module.name`.
     pub hooks: HashMap<String, Hooks>,
-    /// How many steps the script has, verbs laid out; hooks are numbered from here on.
+    /// How many steps the operator has written, verbs laid out. All other steps are numbered from here on.
     pub step_count: u32,
     /// Whether a path of this machine is a folder; whoever knows the machine puts it in.
     pub is_folder: fn(&str) -> bool,
@@ -54,7 +54,7 @@ impl OnStep {
     /// The same, where `is_transfer` knows the verbs that only copy files.
     pub(crate) fn tries_all_if(&self, is_transfer: impl Fn(&VerbDefinition) -> bool) -> bool {
         let is_parallel = matches!(self.mode, Mode::InParallel);
-        let copies = |step: &Step| matches!(&step.kind, StepKind::Verb { verb, .. } if is_transfer(verb));
+        let copies = |step: &Step| matches!(&step.kind, StepKind::Verb { verb, .. } if is_transfer(verb) || verb.name == crate::check::conventions::ON_CHANGING_BLOCK);
         let mut steps = self.body.iter();
         steps.all(|step| step.only_looks() || (is_parallel && copies(step)))
     }
@@ -147,7 +147,7 @@ pub struct Hooks {
     pub after_start: Vec<Step>,
 }
 
-/// The number of a step, in the order of the script.
+/// The number of a step. Those that the operator has written come first, in their order.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct StepId(pub u32);
 

@@ -136,7 +136,6 @@ impl Builder<'_> {
     /// See `Plan::drain`; `None` if the script has no use for it.
     pub fn drain_hooks(&mut self, steps: &[Step]) -> Result<Option<(String, Hooks)>, PlanError> {
         let (program, mut calls) = (self.program, Vec::new());
-        let is_watched = |step: &Step| matches!(&step.kind, StepKind::On(on) if !watched_commands(program, self.arguments, &on.body).is_empty());
         for pool in program
             .all_services()
             .into_iter()
@@ -151,7 +150,7 @@ impl Builder<'_> {
                 });
             }
         }
-        if calls.is_empty() || !steps_within(steps).any(is_watched) {
+        if calls.is_empty() || !steps.iter().any(Step::acts) {
             return Ok(None);
         }
         let hooks = Hooks {

@@ -6,7 +6,7 @@ use super::english::{English, as_clause};
 use super::items::{Cleanups, has_restore, needs};
 use super::{Obstacles, PreviewItem, When};
 use crate::check::Origin;
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_DISTURBED, ON_FIRST_RETURN, TIME_PASSES};
+use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FIRST_RETURN, TIME_PASSES};
 use crate::diagnostic::Spanned;
 use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
@@ -396,10 +396,11 @@ impl<'p> PreviewBuilder<'p> {
                 self.copy(scope)
             }
             (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, ON_FIRST_RETURN) => {
-                perhaps("on the first node only".to_owned())
-            }
-            (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, ON_DISTURBED) => {
-                perhaps("if the block may have put a change into effect".to_owned())
+                let condition = match program.is_declared(&verb.module) {
+                    true => ", if the block puts a change into effect",
+                    false => "",
+                };
+                perhaps(format!("on the first node only{condition}"))
             }
             // Its cleanups say what it checks.
             (StepKind::Verb { verb, .. }, _)

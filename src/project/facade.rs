@@ -326,7 +326,9 @@ impl Project {
         };
         let is_in_module = failure.at != Span::default() && !is_in_runbook(&failure.at);
         let caller = caller.filter(|it| is_in_module && is_in_runbook(it));
-        let whole = caller.unwrap_or(failure.at);
+        let whole = caller
+            .or(Some(failure.at).filter(|it| !self.sources.is_generated(*it)))
+            .unwrap_or_default();
         // Of a block, its first line says enough.
         let first = self.sources.text(whole).find('\n');
         let end = first.map_or(whole.end, |length| whole.start + length as u32);

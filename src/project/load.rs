@@ -322,7 +322,7 @@ impl Loader<'_> {
             .iter()
             .find(|(_, text)| text.starts_with(&heading));
         let text = stored.map_or_else(|| write_declared_module(service, &name), |(_, text)| text.clone());
-        let file = format!("[services.{}]", service.name);
+        let file = format!("{}{}]", crate::diagnostic::GENERATED, service.name);
         let (script, base) = read_script(&file, &text, None, self.sources, self.problems);
         let text = (Arc::new(script), text.into(), base);
         self.use_text(

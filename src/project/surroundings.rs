@@ -14,6 +14,7 @@ use crate::value::{quote, write_duration};
 
 /// How long a program may take to print an inventory.
 const PROGRAM_LIMIT: Limit = Limit {
+    kills: true,
     run: Duration::from_secs(60),
     drain: Duration::from_secs(5),
     is_patient: false,

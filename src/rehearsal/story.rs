@@ -307,9 +307,7 @@ pub fn describe_coverage(coverage: &Coverage, sources: &SourceMap, schedule: Opt
     ));
     for span in &coverage.unreached {
         let text = sources.text(*span).lines().next().unwrap_or_default().trim();
-        let place = sources
-            .place(*span)
-            .map(|place| format!("{}:{}", place.file, place.line));
+        let place = sources.place(*span).map(|place| place.to_string());
         lines.push(format!("  not reached: {} ({})", text, place.unwrap_or_default()));
     }
     for promise in &coverage.never_held {

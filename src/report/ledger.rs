@@ -8,7 +8,7 @@ use super::owing::{OwedLedger, Owing, StoppedLedger};
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
-    CaughtBy, Event, EventKind, FanOut, NOBODY, RunFailure, RunFailureKind, StepPlace, StepResult,
+    CaughtBy, Event, EventKind, FanOut, HOST_STATE, NOBODY, RunFailure, RunFailureKind, StepPlace, StepResult,
 };
 use crate::plan::StepId;
 
@@ -160,6 +160,8 @@ pub struct Ledger {
     pub rebooting: NodeSet,
     /// What was to be cleaned up and was not.
     pub owed: Vec<OwedLedger>,
+    /// For each host whose block has failed after a change: whether that was rolled back, and whether it serves.
+    pub host_states: BTreeMap<NodeName, String>,
     /// What went wrong worst.
     pub failure: Option<RunFailure>,
     /// Whether the last question was not answered.
@@ -405,6 +407,13 @@ impl Ledger {
                 (self.simulated, self.dry_run) = (*simulated, *dry_run);
             }
             EventKind::HeldBack { .. } => self.held_back += 1,
+            EventKind::NodeStarted { node, path, .. } if path.bodies().count() == 1 => {
+                _ = self.host_states.remove(node)
+            }
+            EventKind::Note { place, text } if place.path.parts().next_back() == Some(HOST_STATE) => {
+                self.host_states
+                    .extend(place.node.clone().map(|it| (it, text.clone())));
+            }
             EventKind::Answered { answer, .. } => self.is_unanswered = answer == NOBODY,
             EventKind::Caught { by, failure, .. } => self.caught.push((by.clone(), failure.clone())),
             EventKind::Overridden {

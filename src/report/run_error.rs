@@ -40,9 +40,9 @@ impl From<&RunFailure> for RunError {
 impl RunError {
     /// Adds the place in a module where it has happened, if the label points to the call.
     pub(crate) fn inside(self, place: &SourceLocation) -> RunError {
-        let file = neutralise_text(&place.file);
+        let place = neutralise_text(&place.to_string());
         RunError {
-            label: format!("{} (in {file}:{})", self.label, place.line),
+            label: format!("{} (in {place})", self.label),
             ..self
         }
     }

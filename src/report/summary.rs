@@ -1,3 +1,5 @@
+use std::collections::BTreeMap;
+
 use super::ledger::{Ledger, NodeState, SetLedger};
 use super::screen::{Paint, write_length};
 use super::wording::{describe_fan_out, describe_override};
@@ -41,7 +43,7 @@ fn draw<'l>(
 ) -> String {
     let mut lines = vec![headline(ledger, paint)];
     for set in sets {
-        describe_set(set, ledger.dry_run, sources, paint, &mut lines);
+        describe_set(set, ledger, sources, paint, &mut lines);
     }
     describe_failures(ledger, sources, paint, is_explained, &mut lines);
     describe_cluster(ledger, paint, &mut lines);
@@ -121,7 +123,13 @@ pub(super) fn kind_word(kind: RunFailureKind) -> &'static str {
     }
 }
 
-fn describe_set(set: &SetLedger, dry_run: bool, sources: &SourceMap, paint: Paint, lines: &mut Vec<String>) {
+fn describe_set(
+    set: &SetLedger,
+    ledger: &Ledger,
+    sources: &SourceMap,
+    paint: Paint,
+    lines: &mut Vec<String>,
+) {
     let times = if set.times > 1 {
         format!(", {} times", set.times)
     } else {
@@ -132,7 +140,12 @@ fn describe_set(set: &SetLedger, dry_run: bool, sources: &SourceMap, paint: Pain
         "{}{times}  {place}",
         describe_fan_out(&set.nodes, &set.mode)
     ));
-    for (state, nodes) in set.by_state() {
+    let (dry_run, states) = (ledger.dry_run, set.by_state());
+    let has_change = |nodes: &NodeSet| nodes.iter().any(|it| ledger.host_states.contains_key(it));
+    let is_split = states
+        .iter()
+        .any(|(state, nodes)| *state == NodeState::Failed && has_change(nodes));
+    for (state, nodes) in states {
         let word = match state {
             // A dry run does nothing, so nothing is done by it.
             NodeState::Done if dry_run => "previewed",
@@ -148,7 +161,23 @@ fn describe_set(set: &SetLedger, dry_run: bool, sources: &SourceMap, paint: Pain
             NodeState::Failed => paint.bad(&padded),
             NodeState::Unknown | NodeState::Begun | NodeState::NotReached => paint.notable(&padded),
         };
-        lines.push(format!("  {painted}  {nodes}"));
+        let mut parts = BTreeMap::<Option<&str>, NodeSet>::new();
+        for node in &nodes {
+            let remark = match state {
+                NodeState::Failed => ledger.host_states.get(node).map(String::as_str),
+                NodeState::Done => Some("new state"),
+                NodeState::NotReached => Some("old state"),
+                _ => None,
+            };
+            parts
+                .entry(remark.filter(|_| is_split))
+                .or_default()
+                .insert(node.clone());
+        }
+        for (remark, nodes) in parts {
+            let remark = remark.map_or(String::new(), |it| format!(" ({})", neutralise_text(it)));
+            lines.push(format!("  {painted}  {nodes}{remark}"));
+        }
     }
     if !set.left_out.is_empty() {
         lines.push(format!("  {:WIDTH$}  {} (--limit)", "left out", set.left_out));
@@ -283,7 +312,7 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
     for (service, nodes) in &ledger.still_away {
         let is_left =
             |(known, left, _): &(String, NodeSet, String)| known == service && nodes.is_within(left);
-        if service == POOL_MEMBER {
+        if service == POOL_MEMBER || service.ends_with("-pool") {
             let text =
                 format!("{nodes}: takes no traffic; once the host is well, `quorate resume` puts it back");
             lines.push(entry(paint.bad("out of pool"), 11, &text, "", paint));
@@ -324,5 +353,5 @@ fn on_nodes(nodes: &NodeSet) -> String {
 
 fn describe_place(span: Span, sources: &SourceMap) -> String {
     let place = (span != Span::default()).then(|| sources.place(span)).flatten();
-    place.map_or(String::new(), |place| format!("{}:{}", place.file, place.line))
+    place.map_or(String::new(), |place| place.to_string())
 }

@@ -15,7 +15,8 @@ use crate::library::{HostChanges, Observation};
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
 use crate::shell::{
-    OPEN_OUTPUT_MARK, complaint_topic, has_fallback, is_complaint, starts_units, take_warnings,
+    OPEN_OUTPUT_MARK, OrderKind, complaint_topic, has_fallback, is_complaint, read_orders, starts_units,
+    take_warnings,
 };
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
@@ -25,6 +26,9 @@ use crate::value::{CommandLine, Transfer, Type, Value};
 pub(super) const ACT_LIMIT: Duration = Duration::from_secs(300);
 /// How long a probe may take unless told.
 pub(super) const PROBE_LIMIT: Duration = Duration::from_secs(30);
+
+/// How long systemd counts the starts of a unit: `DefaultStartLimitIntervalSec` in systemd-system.conf(5).
+const START_LIMIT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Longer standard error may have been cut before the lines of the observer.
 const WHOLE_ERRORS: usize = 1_000_000;
@@ -303,6 +307,20 @@ impl Executor<'_> {
         context: &ExecutionContext,
         act: &Act,
     ) -> Result<Option<Outcome>, Interrupt> {
+        let outcome = self.send_once(context, act).await;
+        // The bad release may have crashed so often that systemd refuses the start of the old one for a while.
+        let is_start =
+            || matches!(act.settles, CompletionCheck::Repetition(_)) || is_restart(act.command.as_str());
+        let has_failed =
+            matches!(&outcome, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Failed);
+        if !(has_failed && context.undo.is_some() && is_start()) {
+            return outcome;
+        }
+        self.pause(context, START_LIMIT_INTERVAL).await;
+        Box::pin(self.send_once(context, act)).await
+    }
+
+    async fn send_once(&self, context: &ExecutionContext, act: &Act) -> Result<Option<Outcome>, Interrupt> {
         let place = context.place();
         let node = match &context.frame.place {
             ExecutionTarget::Node(node) => Some(node.clone()),
@@ -344,13 +362,13 @@ impl Executor<'_> {
         });
         let began = self.now();
         let request = Request {
+            as_root: act.command.runs_as_root(context.as_root && node.is_some()),
             node,
             command: act.command.clone(),
             input: act.input.clone(),
             output_file: act.output_file.clone(),
             limit: act.limit.or(self.options.timeout).unwrap_or(ACT_LIMIT),
             purpose: act.purpose,
-            as_root: act.command.runs_as_root(context.as_root),
             may_disconnect: act.may_disconnect,
             path: context.path.clone(),
             // A saved file may be the backup of what a later step has damaged.
@@ -582,6 +600,10 @@ impl Executor<'_> {
             _ => Ok(()),
         }
     }
+}
+
+fn is_restart(command: &str) -> bool {
+    matches!(&read_orders(command)[..], [Some(order)] if order.kind == OrderKind::Restart)
 }
 
 /// Whether the answer depends on output that was too long to keep.

@@ -5,15 +5,17 @@ use std::sync::Arc;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 
-use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::change::{HostChange, has_failed};
+use super::execution_context::{ExecutionContext, Interrupt, StepOutcome, Undoing};
 use super::executor::Executor;
-use crate::check::conventions::ON_LEAVE_POOLS;
+use crate::check::Origin;
+use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FIRST_RETURN};
 use crate::diagnostic::text::replace_internal_names;
 use crate::journal::{
     BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
 };
 use crate::messages;
-use crate::plan::{Step, describe_step, describe_undo};
+use crate::plan::{Plan, Step, StepKind, describe_step, describe_undo};
 use crate::transport::{Answer, Decision, Question, QuestionKind, StepPath};
 use crate::value::Value;
 
@@ -42,7 +44,32 @@ pub(super) enum Due {
     Always,
 }
 
+/// When a cleanup has its turn at the end of a host's block, if no step has failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// A `finally`, and whatever the verb of a module owes.
+    Tidy,
+    /// The modules' checks of a changed host.
+    Check,
+    /// What must hold under traffic: a `watch`, and an `else` of the runbook that only checks.
+    Watch,
+    /// The undos of the runbook and of `copy`, and what discards their backups.
+    Commit,
+}
+
+/// Which cleanups of a body that has succeeded wait for the check of its host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Lasting {
+    /// Those of `copy`.
+    Restores,
+    /// Also the runbook's undos, unless their `else` changes something.
+    Undos,
+    /// Also those, unless an older `finally` must follow their `else`.
+    UndosWithElse,
+}
+
 /// One `undo` or `finally` that was reached.
+#[derive(Debug, Clone)]
 pub(super) struct Cleanup {
     /// Where the walk stood.
     pub context: ExecutionContext,
@@ -54,19 +81,36 @@ pub(super) struct Cleanup {
     pub due: Due,
     /// The same as it is told.
     pub debt: Debt,
+    /// How many changes its host's block had sent by then.
+    since: usize,
 }
 
 impl Cleanup {
     /// An `else` that only checks the finished work leaves nothing half done.
-    fn only_checks(&self) -> bool {
+    pub fn only_checks(&self) -> bool {
         self.due == Due::AfterSuccess && !self.steps.iter().any(Step::acts)
     }
 
-    pub fn returns_to_pools(&self) -> bool {
-        self.context
-            .path
-            .parts()
-            .any(|part| part.starts_with(ON_LEAVE_POOLS))
+    /// The parts of its path inside its host's block.
+    pub fn parts_in_block(&self) -> impl Iterator<Item = &str> {
+        let parts = self.context.path.parts().rev();
+        parts.take_while(|part| !part.starts_with('@'))
+    }
+
+    pub fn stage(&self, plan: &Plan) -> Stage {
+        if self.parts_in_block().any(|it| it.starts_with(ON_CHANGING_BLOCK)) {
+            return match self.steps.first().map(|it| &it.kind) {
+                Some(StepKind::Verb { verb, .. }) if verb.name == ON_FIRST_RETURN => Stage::Watch,
+                _ => Stage::Check,
+            };
+        }
+        if self.due == Due::Always || !plan.program.is_users_text(self.place.span) {
+            return Stage::Tidy;
+        }
+        match self.only_checks() && !self.steps.iter().all(Step::is_note) {
+            true => Stage::Watch,
+            false => Stage::Commit,
+        }
     }
 }
 
@@ -108,7 +152,10 @@ impl Executor<'_> {
             what: words.join("; "),
             commands: Vec::new(),
         };
-        match (self.is_dry_run(), due) {
+        // Nobody completes a check of quorate's own by hand.
+        let is_check =
+            !steps.iter().any(Step::acts) && context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
+        match (self.is_dry_run() || is_check, due) {
             (true, Due::AfterSuccess | Due::Always) => {}
             // Only a failure brings it about, so that it is shown here or never.
             (true, Due::AfterFailure) => self.record(EventKind::Branch {
@@ -134,6 +181,7 @@ impl Executor<'_> {
             place,
             due,
             debt,
+            since: HostChange::of(self, context).map_or(0, |it| it.count_sent()),
         });
     }
 
@@ -149,52 +197,65 @@ impl Executor<'_> {
     /// their scope, so after a success they go to `outer`, the cleanups of the block around `context`.
     pub(super) fn scoped_in<'a>(
         &'a self,
-        (context, outer): (&'a ExecutionContext, &'a Cleanups),
-        inner: ExecutionContext,
+        outer: (&'a ExecutionContext, &'a Cleanups),
+        mut inner: ExecutionContext,
         steps: &'a [Step],
     ) -> LocalBoxFuture<'a, StepOutcome> {
         async move {
             let cleanups = Cleanups::default();
+            inner.is_last = false;
             let outcome = self.sequence(inner, steps, &cleanups).await;
-            let restores = self.take_restores(&outcome, &cleanups, outer);
-            let outcome = self.clean_up(outcome, cleanups).await;
-            if outcome.is_err() {
-                return self.clean_up(outcome, RefCell::new(restores)).await;
-            }
-            hand_over(restores, context, outer);
-            outcome
+            self.end_inner_block(outcome, cleanups.into_inner(), outer, Lasting::Restores)
+                .await
         }
         .boxed_local()
     }
 
-    /// Takes the restores of `copy` out of the cleanups of a body that has succeeded.
-    pub(super) fn take_restores(
+    /// Runs the cleanups of a block inside a host's block. Those that last go to the block around it.
+    pub(super) async fn end_inner_block(
         &self,
-        outcome: &StepOutcome,
-        own: &Cleanups,
-        outer: &Cleanups,
-    ) -> Vec<Cleanup> {
+        outcome: StepOutcome,
+        mut own: Vec<Cleanup>,
+        (context, outer): (&ExecutionContext, &Cleanups),
+        lasting: Lasting,
+    ) -> StepOutcome {
         // `put-back` finds the cleanups of `take-out` by their order, so none may be added.
-        if outcome.is_err() || std::ptr::eq(outer, &raw const self.errand.cleanups) {
-            return Vec::new();
+        let may_last = !has_failed(&outcome) && !std::ptr::eq(outer, &raw const self.errand.cleanups);
+        let lasting = if may_last {
+            take_lasting(self.plan, &mut own, lasting)
+        } else {
+            Vec::new()
+        };
+        let outcome = self.clean_up(outcome, RefCell::new(own)).await;
+        if has_failed(&outcome) {
+            return self.clean_up(outcome, RefCell::new(lasting)).await;
         }
-        let is_restore = |it: &mut Cleanup| self.plan.program.is_lasting_restore(it.place.span);
-        own.borrow_mut().extract_if(.., is_restore).collect()
+        for mut cleanup in lasting {
+            // What the inner block had taken down is back by then.
+            let inner = &mut cleanup.context;
+            (inner.is_caught, inner.losing) = (context.is_caught, context.losing.clone());
+            (inner.taken_out, inner.hosts_out) = (context.taken_out.clone(), context.hosts_out.clone());
+            outer.borrow_mut().push(cleanup);
+        }
+        outcome
+    }
+
+    /// Whether every cleanup stays owed. A parked run is to be resumed, and nothing is reverted beside a command that may
+    /// still run, unless a person has asked for that.
+    pub(super) fn must_wait(&self, outcome: &StepOutcome) -> bool {
+        let Err(Interrupt::RunFailure(failure)) = outcome else {
+            return false;
+        };
+        failure.kind == RunFailureKind::Parked
+            || (failure.kind == RunFailureKind::Unknown && self.decided.get() != Some(Decision::Undo))
     }
 
     /// Runs what a body owes now that it has ended, newest first.
     ///
     /// One that fails is told, and the older ones still run; what brought them about decides, see [`after_cleanup`].
-    /// A parked run owes everything still: it is to be resumed, not taken back.
     pub(super) async fn clean_up(&self, outcome: StepOutcome, cleanups: Cleanups) -> StepOutcome {
         let mut outcome = outcome;
-        let mut cleanups = cleanups.into_inner();
-        self.recovery().add_late_returns(&mut cleanups);
-        let mut restored = Vec::new();
-        for cleanup in cleanups.into_iter().rev() {
-            if cleanup.returns_to_pools() {
-                Box::pin(self.recovery().start_again(std::mem::take(&mut restored))).await;
-            }
+        for cleanup in cleanups.into_inner().into_iter().rev() {
             if let Err(left_out) = self.leave_out(&cleanup.context) {
                 // A block that has not passed its check is not done.
                 if cleanup.only_checks() && outcome.is_ok() {
@@ -202,16 +263,17 @@ impl Executor<'_> {
                 }
                 continue;
             }
-            let why = match &outcome {
-                Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Parked => continue,
-                Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)) if cleanup.due == Due::AfterSuccess => {
-                    self.settle_cleanup(&cleanup);
-                    continue;
+            if self.must_wait(&outcome) {
+                continue;
+            }
+            let (why, is_refusal) = match (&outcome, cleanup.due) {
+                (Err(Interrupt::RunFailure(failure)), Due::AfterFailure | Due::Always) => {
+                    (failure.message.clone(), failure.kind == RunFailureKind::Refused)
                 }
-                Err(Interrupt::RunFailure(failure)) => failure.message.clone(),
-                Err(Interrupt::GivenUp(why)) => why.clone(),
-                _ if cleanup.due != Due::AfterFailure => BLOCK_ENDED.to_owned(),
-                // A block that ends well forgets its undos.
+                (Err(Interrupt::GivenUp(why)), Due::AfterFailure | Due::Always) => (why.clone(), false),
+                (Ok(_) | Err(Interrupt::Skipped(_)), Due::AfterSuccess | Due::Always) => {
+                    (BLOCK_ENDED.to_owned(), false)
+                }
                 _ => {
                     self.settle_cleanup(&cleanup);
                     continue;
@@ -221,62 +283,79 @@ impl Executor<'_> {
                 self.leave_undone(&cleanup);
                 continue;
             }
-            let what = cleanup.debt.kind.word();
-            let place = cleanup.place.clone();
-            if cleanup.due != Due::AfterSuccess {
-                self.record(EventKind::CleaningUp {
-                    place: place.clone(),
-                    what: what.to_owned(),
-                    why,
-                });
-            }
-            let mut context = cleanup.context.clone();
-            context.is_kept = false;
-            // What ran out of time is tidied up all the same; what an outage lifted is lifted no more.
-            context.deadline = None;
-            context.is_cleanup = true;
-            context.outage = context.outage.filter(|outage| !outage.is_over.get());
-            let checked = cleanup
-                .only_checks()
-                .then(|| self.records().begin_check(&cleanup.context));
-            let Err(Interrupt::RunFailure(failure)) = self.scoped(context.clone(), &cleanup.steps).await
+            let Err(Interrupt::RunFailure(failure)) =
+                Box::pin(self.perform(&cleanup, &why, is_refusal)).await
             else {
-                self.records()
-                    .pass_check(&cleanup.context, checked.unwrap_or_default());
-                self.settle_cleanup(&cleanup);
-                self.records().note_done(&cleanup);
-                restored.extend((cleanup.due == Due::AfterFailure).then_some((place, context)));
                 continue;
             };
-            self.leave_undone(&cleanup);
-            self.note_failed_cleanup(&cleanup, &failure);
-            self.record(EventKind::Caught {
-                place,
-                by: CaughtBy::failed_cleanup(cleanup.debt.kind),
-                failure: (*failure).clone(),
-            });
-            outcome = match outcome {
-                Err(Interrupt::RunFailure(first)) => Err(Interrupt::RunFailure(Box::new(after_cleanup(
-                    *first, *failure, what,
-                )))),
-                _ => Err(Interrupt::RunFailure(failure)),
-            };
-        }
-        if !restored.is_empty() {
-            Box::pin(self.recovery().start_again(restored)).await;
+            if !cleanup.only_checks() {
+                self.leave_undone(&cleanup);
+                outcome = self.fail_cleanup(outcome, (&cleanup.place, cleanup.debt.kind), *failure);
+                continue;
+            }
+            // A check leaves nothing to finish by hand, but the record of a take-out must keep its return.
+            match cleanup.stage(self.plan) {
+                Stage::Tidy => self.leave_undone(&cleanup),
+                _ => self.settle_cleanup(&cleanup),
+            }
+            outcome = Err(Interrupt::RunFailure(failure));
         }
         outcome
     }
 
-    fn note_failed_cleanup(&self, cleanup: &Cleanup, failure: &RunFailure) {
-        if cleanup.only_checks() {
-            return;
+    /// Runs one cleanup. It stays owed if it fails.
+    pub(super) async fn perform(
+        &self,
+        cleanup: &Cleanup,
+        why: &str,
+        follows_refusal: bool,
+    ) -> Result<(), Interrupt> {
+        if cleanup.due != Due::AfterSuccess {
+            self.record(EventKind::CleaningUp {
+                place: cleanup.place.clone(),
+                what: cleanup.debt.kind.word().to_owned(),
+                why: why.to_owned(),
+            });
         }
-        let node = cleanup.place.node.clone();
-        let place = node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
-        let failure = RunFailure {
+        let change = HostChange::of(self, &cleanup.context);
+        let mut context = change.map_or(cleanup.context.clone(), |it| it.while_out(&cleanup.context));
+        context.is_kept = false;
+        // What ran out of time is tidied up all the same; what an outage lifted is lifted no more.
+        context.deadline = None;
+        context.is_cleanup = true;
+        context.outage = context.outage.filter(|outage| !outage.is_over.get());
+        if cleanup.due == Due::AfterFailure {
+            context.undo = Some(Undoing {
+                since: cleanup.since,
+                follows_refusal,
+                is_repetition: false,
+            });
+        }
+        let checked = cleanup
+            .only_checks()
+            .then(|| self.records().begin_check(&cleanup.context));
+        if let Err(failure @ Interrupt::RunFailure(_)) = self.scoped(context, &cleanup.steps).await {
+            return Err(failure);
+        }
+        self.records()
+            .pass_check(&cleanup.context, checked.unwrap_or_default());
+        self.settle_cleanup(cleanup);
+        self.records().note_done(cleanup);
+        Ok(())
+    }
+
+    /// Reports a cleanup that has failed, and adds its failure to the outcome of its block.
+    pub(super) fn fail_cleanup(
+        &self,
+        outcome: StepOutcome,
+        (place, kind): (&StepPlace, DebtKind),
+        failure: RunFailure,
+    ) -> StepOutcome {
+        let node = place.node.clone();
+        let on_node = node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
+        let lasting = RunFailure {
             kind: RunFailureKind::Failed,
-            message: messages::cleanup_failed(&cleanup.debt.kind.word(), &place, &failure.message),
+            message: messages::cleanup_failed(&kind.word(), &on_node, &failure.message),
             help: Some(format!(
                 "{}\na resume does not return to a host whose failure was tolerated: repeat it with `quorate run --limit HOST`",
                 messages::finish_cleanup()
@@ -284,8 +363,19 @@ impl Executor<'_> {
             at: failure.at,
             node,
         };
-        let failed = &mut self.state.borrow_mut().failed_cleanups;
-        failed.push((cleanup.place.path.clone(), failure));
+        self.state
+            .borrow_mut()
+            .failed_cleanups
+            .push((place.path.clone(), lasting));
+        self.record(EventKind::Caught {
+            place: place.clone(),
+            by: CaughtBy::failed_cleanup(kind),
+            failure: failure.clone(),
+        });
+        Err(Interrupt::RunFailure(Box::new(match outcome {
+            Err(Interrupt::RunFailure(first)) => after_cleanup(*first, failure, kind.word()),
+            _ => failure,
+        })))
     }
 
     /// Whether the `statement` at this place may continue after a failure. It relies on the hosts being as they were,
@@ -368,12 +458,22 @@ impl Executor<'_> {
     }
 }
 
-/// Adds the cleanups of a finished body to those of the block around `context`.
-pub(super) fn hand_over(cleanups: Vec<Cleanup>, context: &ExecutionContext, outer: &Cleanups) {
-    for mut cleanup in cleanups {
-        cleanup.context.is_caught = context.is_caught;
-        outer.borrow_mut().push(cleanup);
+pub(super) fn take_lasting(plan: &Plan, cleanups: &mut Vec<Cleanup>, lasting: Lasting) -> Vec<Cleanup> {
+    let (mut is_followed, mut done_now) = (lasting != Lasting::UndosWithElse, Vec::new());
+    for cleanup in cleanups.iter().filter(|it| it.due != Due::AfterFailure) {
+        match cleanup.stage(plan) {
+            Stage::Tidy => is_followed = true,
+            Stage::Commit if is_followed && !cleanup.only_checks() => done_now.push(cleanup.place.clone()),
+            _ => {}
+        }
     }
+    let lasts = |it: &mut Cleanup| {
+        plan.program.origin(it.place.span) == Origin::FILES
+            || (lasting != Lasting::Restores
+                && it.stage(plan) != Stage::Tidy
+                && !done_now.contains(&it.place))
+    };
+    cleanups.extract_if(.., lasts).collect()
 }
 
 /// The words of a step with the values of its internal variables, where these are short texts.

@@ -17,6 +17,8 @@ pub(super) struct CommandEffects {
     pub starting: RwLock<()>,
     /// Statements, by their paths without nodes, that have left a running service alone.
     pub harmless: RefCell<HashSet<(String, String)>>,
+    /// Whether a probe has restarted or ended something.
+    pub has_disturbed: std::cell::Cell<bool>,
     /// Statements that have failed on their canary.
     pub failed: RefCell<HashMap<String, NodeName>>,
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::change::HostChange;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
@@ -138,6 +139,12 @@ impl Executor<'_> {
         } else {
             self.truth_or_assume(context, condition, (body, otherwise))
                 .await?
+        };
+        // A host that does not answer does not work, and the operator's own next step will say why.
+        let is_declared = self.plan.program.declared_at(context.span).is_some() && !self.is_dry_run();
+        let truth = match truth {
+            Truth::Unknown(_) if is_declared => Truth::No,
+            truth => truth,
         };
         match truth {
             Truth::Yes | Truth::No => {
@@ -284,10 +291,7 @@ impl Executor<'_> {
         otherwise: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        match self
-            .scoped_in((context, cleanups), context.catching(), body)
-            .await
-        {
+        match try_once(self, (context, cleanups), context.catching(), body).await {
             Err(Interrupt::RunFailure(failure))
                 if is_caught(failure.kind) && self.may_catch(context, "try") =>
             {
@@ -330,7 +334,7 @@ impl Executor<'_> {
             } else {
                 context.clone()
             };
-            match self.scoped_in((context, cleanups), inner, body).await {
+            match try_once(self, (context, cleanups), inner, body).await {
                 Err(Interrupt::RunFailure(failure))
                     if is_caught(failure.kind)
                         && attempt < times
@@ -354,6 +358,20 @@ impl Executor<'_> {
                 outcome => return outcome,
             }
         }
+    }
+}
+
+/// Walks a body whose failure may be caught. What follows relies on a host that is as it was.
+async fn try_once(
+    run: &Executor<'_>,
+    (context, cleanups): (&ExecutionContext, &Cleanups),
+    inner: ExecutionContext,
+    body: &[Step],
+) -> StepOutcome {
+    let outcome = run.scoped_in((context, cleanups), inner, body).await;
+    match HostChange::of(run, context).filter(|_| context.undo.is_none() && !context.is_hook) {
+        Some(change) => Box::pin(change.roll_back_attempt(outcome)).await,
+        None => outcome,
     }
 }
 

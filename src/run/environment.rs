@@ -54,6 +54,8 @@ pub(crate) struct RunEnvironment {
     pub together: OnceCell<NodeSet>,
     /// Whether the runbook's own probe is an unknown program that `quorate on` sends without `--act`.
     pub doubts_probe: bool,
+    /// Whether nothing at all is known of that program, so that one guarded host tries it before the others.
+    pub tries_probe: bool,
     /// Whether the run is only a try, and prints no notes.
     pub is_silent: bool,
     pub terminal: OnceCell<Terminal>,

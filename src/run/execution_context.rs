@@ -47,6 +47,10 @@ pub(super) struct ExecutionContext {
     pub is_caught: bool,
     /// Whether this is an `undo` or `finally` step, which runs even after Ctrl-C.
     pub is_cleanup: bool,
+    /// Set inside an `undo`, and for the other steps of a rollback.
+    pub undo: Option<Undoing>,
+    /// Whether nothing follows this statement in its host's block.
+    pub is_last: bool,
     /// Whether this is inside a hook of a service.
     pub is_hook: bool,
     /// Whether a service was just stopped, and the cluster has yet to notice: that is waited for in any case.
@@ -204,6 +208,16 @@ impl ExecutionContext {
         (there.as_root, there.is_kept, there.deadline) = (as_root, false, None);
         there
     }
+}
+
+/// Marks the steps of an `undo`, and those that a rollback adds.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Undoing {
+    /// How many changes came before the `undo` was reached. It reverts none of those.
+    pub since: usize,
+    pub follows_refusal: bool,
+    /// Whether this is the repetition of a reload or restart.
+    pub is_repetition: bool,
 }
 
 /// An open outage.

@@ -7,6 +7,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::Mutex;
 
+use super::change::HostChange;
 use super::cleanup::{Cleanups, Due, ErrandState};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
@@ -139,6 +140,10 @@ impl Executor<'_> {
             Box::pin(self.gate().host_watch().compare_last(&context)).await?;
             Box::pin(self.gate().watch().look_last(&context)).await?;
             Box::pin(self.left_hosts().check_last(&context)).await?;
+            if self.is_runbook {
+                let state = self.state.borrow();
+                state.progress.refuse_idle(state.has_changed)?;
+            }
         }
         outcome
     }
@@ -209,14 +214,15 @@ impl Executor<'_> {
         context.node().ok_or_else(nowhere)
     }
 
-    /// Walks a body that owns its undos: of an `on`, a verb, a hook or a cleanup.
+    /// Walks a body that owns its undos: of a hook, a cleanup or a `let`.
     pub(super) fn scoped<'a>(
         &'a self,
-        context: ExecutionContext,
+        mut context: ExecutionContext,
         steps: &'a [Step],
     ) -> LocalBoxFuture<'a, StepOutcome> {
         async move {
             let cleanups = Cleanups::default();
+            context.is_last = false;
             let outcome = self.sequence(context, steps, &cleanups).await;
             self.clean_up(outcome, cleanups).await
         }
@@ -248,10 +254,15 @@ impl Executor<'_> {
             let names = self.resume.names_of(steps);
             names.iter().map(|name| enclosing.child(name)).collect()
         });
-        let after_block = std::mem::take(&mut context.next_waits);
+        let (after_block, ends_block) = (std::mem::take(&mut context.next_waits), context.is_last);
         for (index, (step, path)) in steps.iter().zip(paths.iter()).enumerate() {
             context.expect(steps.get(index + 1), &after_block);
             (context.step, context.span) = (step.id, step.span);
+            // The wait that follows `restart` of a plain unit is a part of that statement.
+            context.is_last = ends_block
+                && steps[index + 1..]
+                    .iter()
+                    .all(|it| step.span.holds(it.span) && !it.acts());
             if self.plan.program.origin(step.span) == Origin::Runbook {
                 context.caller = step.span;
             }
@@ -259,6 +270,9 @@ impl Executor<'_> {
             context.path = path.clone();
             self.resume.note_progress(path);
             if self.skip_on_finished_host(context, step) {
+                continue;
+            }
+            if HostChange::of(self, context).is_some_and(|it| it.is_not_owed(step)) {
                 continue;
             }
             if !self.is_owed_by_begun_host(context, step) {

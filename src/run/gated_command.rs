@@ -40,6 +40,12 @@ impl Executor<'_> {
                 .to_mut()
                 .include(program.impact_of_text(call, text.as_str()));
         }
+        // A rollback repeats only a part of what the step has written.
+        if context.undo.is_some_and(|it| it.is_repetition)
+            && let Ok(text) = text()
+        {
+            impact = Cow::Owned(program.impact_of_text(call, text.as_str()));
+        }
         let watch = self.gate().watch();
         let is_watched = call.acts && watch.applies() && !context.is_hook;
         let ended = is_watched.then(text).and_then(Result::ok);

@@ -2,7 +2,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::act::{Act, CompletionCheck};
-use super::cleanup::{Cleanups, hand_over};
+use super::change::HostChange;
+use super::change::pools::Return;
+use super::cleanup::{Cleanups, Lasting};
 use super::errand::HostErrand;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
@@ -54,9 +56,9 @@ impl Executor<'_> {
             .filter(|one| services.names_whole_host() || !context.is_losing(one, &node))
             .collect();
         let mut inner = self.gate().enter_losing(context, &node, &target).await?;
+        let verbs = Vec::from_iter(leaving_verbs(body).iter().map(|verb| verb.span));
         if is_take_out(services) {
-            let verbs = leaving_verbs(body).iter().map(|verb| verb.span).collect();
-            Rc::make_mut(&mut inner.taken_out).push((node.clone(), verbs));
+            Rc::make_mut(&mut inner.taken_out).push((node.clone(), verbs.clone()));
         }
         let holds_host_out = is_take_out(services) || services.names_whole_host();
         let comparison = Comparison::of(self, context).filter(|_| holds_host_out);
@@ -66,11 +68,17 @@ impl Executor<'_> {
         if holds_host_out {
             Rc::make_mut(&mut inner.hosts_out).push(node.clone());
         }
-        let returns = Cleanups::default();
-        let mut outcome = match is_take_out(services) {
-            true => self.sequence(inner, body, &returns).await,
-            false => self.scoped_in((context, cleanups), inner, body).await,
-        };
+        let own = Cleanups::default();
+        let mut outcome = self.sequence(inner, body, &own).await;
+        if !is_take_out(services) {
+            let lasting = match context.is_last && context.outage.is_none() {
+                true => Lasting::Undos,
+                false => Lasting::Restores,
+            };
+            outcome = self
+                .end_inner_block(outcome, own.take(), (context, cleanups), lasting)
+                .await;
+        }
         // A host is back in its pools only after the return.
         let is_pool = |one: &ServiceTarget| {
             is_take_out(services)
@@ -97,17 +105,16 @@ impl Executor<'_> {
         if leaving_verbs(body).iter().any(|it| it.name == ON_LEAVE_ALERTS) {
             self.silenced_hosts().await.remove(&node);
         }
-        let is_unwell = outcome.is_err() && comparison.is_some_and(|it| it.has_failed());
-        hand_over(
-            self.take_restores(&outcome, &returns, cleanups),
-            context,
-            cleanups,
-        );
-        Box::pin(
-            self.recovery()
-                .return_host(context, outcome, returns, (pools, is_unwell)),
-        )
-        .await
+        let back = Return {
+            context: context.clone(),
+            cleanups: own.into_inner(),
+            pools,
+            verbs,
+        };
+        match HostChange::of(self, context) {
+            Some(change) => Box::pin(change.end_take_out(outcome, back, cleanups)).await,
+            None => outcome,
+        }
     }
 
     /// What a host is owed is recorded before the change.

@@ -299,7 +299,7 @@ impl Executor<'_> {
             output_file: None,
             limit: ask.limit,
             purpose: Purpose::Probe,
-            as_root: ask.command.runs_as_root(context.as_root),
+            as_root: ask.command.runs_as_root(context.as_root && ask.node.is_some()),
             may_disconnect: false,
             path: context.path.clone(),
             is_kept: context.is_kept,

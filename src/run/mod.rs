@@ -3,8 +3,8 @@
 //! The walk spawns nothing: nodes in hand are futures polled together on one thread, so a
 //! simulated cluster can drive the same walk on virtual time.
 //!
-//! `gate/` decides whether a host may go down and when it is back, `rollout/` which host comes next, and `resume/` what a journal still
-//! says about the cluster.
+//! `gate/` decides whether a host may go down and when it is back, `rollout/` which host comes next, `change/` whether a
+//! host keeps its change, and `resume/` what a journal still says about the cluster.
 //!
 //! A node that holds one of these locks takes only those below it:
 //!
@@ -17,6 +17,7 @@
 mod act;
 mod assumed;
 mod callers;
+mod change;
 mod cleanup;
 mod cluster_status;
 mod command_effects;
@@ -32,6 +33,7 @@ mod gate;
 mod gated_command;
 mod groups;
 mod hooks;
+mod idle;
 mod inspector;
 mod losing;
 mod measure;

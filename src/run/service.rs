@@ -135,8 +135,18 @@ impl<'w> Services<'_, 'w> {
         let mut present = Vec::new();
         for one in target {
             match self.presence(context, node, &one, verb).await? {
-                Presence::Present => present.push(one),
+                Presence::Present => {
+                    self.run.state.borrow_mut().progress.has_found_service = true;
+                    present.push(one);
+                }
                 Presence::NotInGroup => {
+                    if one.service.optional.is_none() && verb != ServiceAction::Status.word() {
+                        self.run
+                            .state
+                            .borrow_mut()
+                            .progress
+                            .note_missing(context, &one.service.name);
+                    }
                     let why = messages::not_in_group(&node, &one.service.group);
                     self.pass_over(context, &one, verb, &why);
                 }
@@ -250,6 +260,8 @@ impl<'w> Services<'_, 'w> {
         };
         if command.needs_root() && action != ServiceAction::Status {
             command.privilege = Privilege::Root;
+        } else if action == ServiceAction::Status && command.runs_as_root(context.as_root) {
+            command.privilege = Privilege::RootWherePermitted;
         }
         Ok(command)
     }
@@ -412,7 +424,7 @@ impl<'w> Services<'_, 'w> {
         self.run.gate().finish_start(context, node, target).await
     }
 
-    async fn restart(
+    pub(super) async fn restart(
         &self,
         context: &ExecutionContext,
         node: &NodeName,

@@ -4,18 +4,18 @@ use std::rc::Rc;
 
 use foldhash::HashMap;
 
-use super::cleanup::{Cleanup, Owed};
-use super::execution_context::{BodyId, ExecutionContext};
+use super::change::log::ChangeLog;
+use super::cleanup::Owed;
+use super::execution_context::BodyId;
 use super::gate::GateState;
 use super::resume::state_comparison::OpeningGuard;
 use super::stopped::Stopped;
 use crate::diagnostic::Span;
 use crate::evaluate::Groups;
 use crate::inventory::{NodeName, NodeSet};
-use crate::journal::{RunFailure, StepPlace};
-use crate::plan::ServiceTarget;
+use crate::journal::RunFailure;
 use crate::transport::StepPath;
-use crate::value::{CommandLine, Secret, Value};
+use crate::value::{Secret, Value};
 
 /// What a run remembers besides its events. The step cache copies it often, so its large parts are shared.
 #[derive(Debug, Clone, Default)]
@@ -65,7 +65,9 @@ pub(super) struct State {
     pub undos_left: Vec<Rc<Owed>>,
     /// The `undo` and `finally` blocks that have failed, each with its path.
     pub failed_cleanups: Vec<(StepPath, RunFailure)>,
-    pub restarts_after_copy: Vec<Rc<RestartAfterCopy>>,
+    /// What each host's block that has not ended has done so far.
+    pub changes: BTreeMap<BodyId, ChangeLog>,
+    pub progress: super::idle::RunProgress,
 }
 
 /// What the run has yet to repair, and what it must leave alone.
@@ -75,19 +77,6 @@ pub(super) struct RecoveryState {
     pub given_up: RefCell<NodeSet>,
     /// Where `within` has ended a step.
     pub timed_out: RefCell<Vec<(Span, Option<NodeName>)>>,
-    /// The returns of failed take-outs, which wait until the files of their hosts are restored.
-    pub late_returns: RefCell<Vec<Cleanup>>,
-    pub late_pools: RefCell<Vec<(ExecutionContext, Vec<ServiceTarget>)>>,
-}
-
-/// A restart that an `undo` of a `copy` must follow with a start.
-#[derive(Debug)]
-pub(super) struct RestartAfterCopy {
-    /// The `undo`.
-    pub restore: StepPlace,
-    pub service: Option<ServiceTarget>,
-    pub command: CommandLine,
-    pub as_root: bool,
 }
 
 impl State {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use tokio::sync::MutexGuard;
 use tokio::task::unconstrained;
 
-use super::cleanup::Cleanups;
+use super::cleanup::{Cleanups, Lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::RepeatedBlock;
@@ -42,10 +42,7 @@ impl Executor<'_> {
             return Ok(Value::text(""));
         }
         let watch = self.gate().host_watch();
-        if context
-            .node()
-            .is_some_and(|node| watch.skips(context, verb, node))
-        {
+        if watch.skips(context, verb) {
             return Ok(Value::text(""));
         }
         // Their steps depend on each other's results, which a dry run lacks.
@@ -100,6 +97,15 @@ impl Executor<'_> {
         }
         let outcome = match verb.undoes_with_caller {
             true => self.sequence(inner.clone(), body, cleanups).await,
+            // At the end of a host's block, its undos wait for the check like the block's own.
+            false if context.is_last => {
+                let own = Cleanups::default();
+                let mut inner = inner.clone();
+                inner.is_last = false;
+                let outcome = self.sequence(inner, body, &own).await;
+                self.end_inner_block(outcome, own.into_inner(), (context, cleanups), Lasting::Undos)
+                    .await
+            }
             false => self.scoped(inner.clone(), body).await,
         };
         if verb.name == "copy"

@@ -13,7 +13,7 @@ use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
 use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
-use crate::journal::{EventKind, RunFailureKind};
+use crate::journal::{EventKind, QUIET_WAIT, RunFailureKind};
 use crate::messages;
 use crate::plan::{Step, StepKind, describe_test};
 use crate::preview::condition_comment;
@@ -54,7 +54,9 @@ impl Executor<'_> {
         };
         let limit = self.environment.limit_wait(limit, needed);
         let every = self.interval(context, every.as_ref()).await?;
-        let what = describe_test(&test.node);
+        let written = describe_test(&test.node);
+        let unit = awaited_unit(&written);
+        let what = unit.map_or(written.clone(), |it| format!("{it} is active"));
         self.reconciler().compare_before_check(context).await?;
         if self.reconciler().awaits_stop_in_vain(context) {
             return Ok(Value::text(""));
@@ -159,7 +161,10 @@ impl Executor<'_> {
                         reason = messages::while_is_unknown(&reason, &verdict.reason);
                         window = Holding::default();
                     }
-                    let why = || messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason);
+                    let why = || match unit {
+                        Some(_) => "the unit has failed".to_owned(),
+                        None => messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason),
+                    };
                     matches!(verdict.truth, Truth::No).then(why)
                 }
                 None => None,
@@ -178,7 +183,11 @@ impl Executor<'_> {
                     .await;
             }
             let kind = std::mem::discriminant(&verdict.truth);
-            if last_said != Some((kind, verdict.reason.clone())) || now.saturating_sub(said_at) >= SAY_EVERY {
+            let is_overdue = waited >= QUIET_WAIT && said_at.saturating_sub(began) < QUIET_WAIT;
+            if last_said != Some((kind, verdict.reason.clone()))
+                || now.saturating_sub(said_at) >= SAY_EVERY
+                || (is_overdue && look == Look::NotYet && program.declared_at(context.span).is_some())
+            {
                 last_said = Some((kind, verdict.reason.clone()));
                 said_at = now;
                 let place = context.place();
@@ -267,11 +276,15 @@ impl Executor<'_> {
             broken,
             is_blind,
         } = in_vain;
+        let is_declared = self.plan.program.declared_at(context.span).is_some();
         self.record(EventKind::Waited {
             place: context.place(),
             what: what.clone(),
             came: false,
-            reason: broken.clone().unwrap_or_else(|| reason.clone()),
+            reason: broken
+                .clone()
+                .filter(|_| !is_declared)
+                .unwrap_or_else(|| reason.clone()),
             waited,
         });
         if let Some(body) = otherwise {
@@ -283,6 +296,10 @@ impl Executor<'_> {
         let length = crate::value::write_duration(Duration::from_secs(waited.as_secs()));
         let what = comment.unwrap_or(what);
         let message = match broken {
+            _ if is_declared => {
+                let (service, node) = (what.trim_end_matches("-works"), self.current_node(context)?);
+                format!("{service} does not work on {node} after {length}: {reason}")
+            }
             Some(why) => messages::gave_up_waiting(&what, &length, &why),
             None if is_blind => messages::waited_unmeasured(&length, &what, &reason),
             None => messages::waited_in_vain(&length, &what, &reason),
@@ -325,6 +342,12 @@ impl Executor<'_> {
 }
 
 type Ahead = (Rc<NextWait>, Holding);
+
+/// The unit, if this is the wait that follows the start of a plain unit. The operator has not written its condition.
+fn awaited_unit(what: &str) -> Option<&str> {
+    let unit = what.strip_prefix("(succeeds \"systemctl is-active --quiet ")?;
+    unit.strip_suffix("\" no=[3 4])")
+}
 
 /// The longest pause between two looks within a `holding` time.
 fn longest_gap(holding: Duration) -> Duration {

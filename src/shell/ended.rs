@@ -252,19 +252,9 @@ pub(crate) fn starts_units(text: &str) -> bool {
     starts
 }
 
-/// The command that starts what this one restarts, if that is all it does.
-pub(crate) fn start_instead_of_restart(text: &str) -> Option<String> {
-    let is_plain = |it: char| it.is_ascii_alphanumeric() || " -_.@/".contains(it);
-    let words = Vec::from_iter(text.split_whitespace());
-    let own = words.strip_prefix(&["sudo"]).unwrap_or(&words);
-    let is_restart = text.chars().all(is_plain) && own.contains(&"restart") && managed(own)?.0 == "restart";
-    is_restart
-        .then(|| Vec::from_iter(words.iter().map(|it| if *it == "restart" { "start" } else { it })).join(" "))
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{Ended, start_instead_of_restart};
+    use super::Ended;
 
     #[test]
     fn last_command_about_a_name_counts() {
@@ -308,15 +298,5 @@ mod tests {
                 "{texts}"
             );
         }
-    }
-
-    #[test]
-    fn only_a_plain_restart_becomes_a_start() {
-        let start = start_instead_of_restart("sudo service app restart");
-        assert_eq!(start.as_deref(), Some("sudo service app start"));
-        assert_eq!(
-            start_instead_of_restart("systemctl restart app && ./migrate"),
-            None
-        );
     }
 }

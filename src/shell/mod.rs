@@ -36,6 +36,7 @@ mod looking;
 mod losses;
 mod lost_variables;
 mod options;
+mod orders;
 mod outcome;
 mod overwritten;
 mod pipefail;
@@ -78,7 +79,7 @@ pub(crate) use disruption::{
 };
 pub(crate) use documents::has_open_document;
 pub(crate) use echo::{echoes_data, has_doubtful_echo, has_escape};
-pub(crate) use ended::{Ended, start_instead_of_restart, starts_units};
+pub(crate) use ended::{Ended, starts_units};
 pub(crate) use escapes::{
     drops_backslash, expands_for_second_shell, expands_in_saved_code, passes_definitions,
 };
@@ -92,6 +93,7 @@ pub(crate) use losses::{
     comes_apart, complaint_topic, find_losses, has_fallback, is_complaint, is_pipe, take_warnings,
 };
 pub(crate) use options::may_skip_errexit;
+pub(crate) use orders::{Order, OrderKind, read_orders};
 pub(crate) use pipefail::{has_lossy_pipe, may_read_check};
 pub(crate) use position::{has_misleading_quotes, place_values};
 pub(crate) use power::{find_power_command, is_elsewhere, reboots_now, takes_down};

@@ -14,19 +14,21 @@ pub(super) fn remark_on_open_output(request: &Request, may_be_stdout: bool) -> S
     let is_used = may_be_stdout
         && request.command.is_own
         && (is_saved || request.is_kept || request.purpose == Purpose::Probe);
-    if is_used && (is_saved || is_relayed(request)) {
+    let is_expected = request.purpose == Purpose::Act && may_leave_daemon(request.command.as_str());
+    if is_used && (is_saved || is_expected) {
         return format!("{WARNING_MARK}{}\n", messages::output_left_open());
     }
-    if is_relayed(request) {
+    if is_relayed(request) && !is_used {
         return String::new();
     }
     let mark = if is_used { OPEN_OUTPUT_MARK } else { "" };
     format!("{mark}{LEFT_OPEN}")
 }
 
-/// Whether the output of a command goes through relays on its host.
+/// Whether the output of a command goes through relays on its host. A user's own change may outlive its time limit or its
+/// connection, and must not die of the next line that it prints.
 pub(super) fn is_relayed(request: &Request) -> bool {
-    request.purpose == Purpose::Act && may_leave_daemon(request.command.as_str())
+    request.purpose == Purpose::Act && (request.command.is_own || may_leave_daemon(request.command.as_str()))
 }
 
 /// The same command with the relays around it.

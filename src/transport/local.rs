@@ -2,7 +2,6 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use async_trait::async_trait;
 use nix::unistd::{User, geteuid, gethostname};
@@ -96,7 +95,10 @@ impl LocalTransport {
             why,
         };
         let input = input.map_err(not_started)?;
-        let limit = request.limit;
+        let limit = Limit {
+            kills: request.purpose != Purpose::Act,
+            ..request.limit.into()
+        };
         let group = Arc::new(Group::default());
         let guard = GroupGuard(Arc::clone(&group));
         let stream = || Capture::new(TeedStream::new(&self.tee, request.node.as_ref()));
@@ -124,7 +126,7 @@ impl LocalTransport {
                 why: why.to_string(),
             }),
             Ok(Err(Failure::TookTooLong)) => {
-                let why = messages::took_longer(&write_duration(limit));
+                let why = messages::took_longer(&write_duration(request.limit));
                 Err(TransportError::Unknown {
                     node: here(),
                     why,
@@ -184,12 +186,12 @@ fn run_text(
     text: &str,
     input: Option<Pieces>,
     streams: [Capture; 2],
-    limit: Duration,
+    limit: Limit,
     group: &Group,
 ) -> Result<(Outcome, [bool; 2]), Failure> {
     let limit = Limit {
         is_patient: streams[0].is_exact(),
-        ..limit.into()
+        ..limit
     };
     let streams = streams.map(|it| Arc::new(Mutex::new(it)));
     let sinks = streams

@@ -18,6 +18,8 @@ pub(crate) struct Limit {
     pub drain: Duration,
     /// Whether the wait continues for as long as output arrives, or is being written to a slow reader.
     pub is_patient: bool,
+    /// Whether the program is killed when its time is over, or left to finish.
+    pub kills: bool,
 }
 
 impl From<Duration> for Limit {
@@ -27,6 +29,7 @@ impl From<Duration> for Limit {
             run,
             drain,
             is_patient: false,
+            kills: true,
         }
     }
 }
@@ -103,8 +106,11 @@ pub(super) fn run_process(
     let [to_output, to_errors] = sinks;
     let readers = [read_stream(output, to_output), read_stream(errors, to_errors)];
     let Some(ended) = handle.wait_timeout(limit.run).map_err(Failure::Lost)? else {
-        group.kill();
-        let _ = handle.wait();
+        if limit.kills {
+            group.kill();
+            let _ = handle.wait();
+        }
+        group.set(None);
         return Err(Failure::TookTooLong);
     };
     group.set(None);

@@ -124,6 +124,8 @@ pub(crate) enum Privilege {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) enum CommandKind {
     Plain,
+    /// It asks whether a service works. Where sudoers do not list it, it runs as the login.
+    Health,
     /// The command of a service.
     Service,
     /// The start of a service that is not ready until its peers start, too.

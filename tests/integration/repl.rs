@@ -242,10 +242,7 @@ fn a_service_is_found_by_the_group_names_of_ceph_ansible() {
     // The checker cannot know the nodes of a value.
     prompt.say("let there = mons");
     let screen = prompt.say("on $there < restart disk >");
-    assert!(
-        screen.contains("nothing to do") && !screen.contains("done"),
-        "{screen}"
-    );
+    assert!(screen.contains("refused"), "{screen}");
     prompt.say("on all_nodes < restart disk >");
     let restarted = ["m1", "o1", "o2"].map(|node| prompt.has(&format!("restart-{node}")));
     assert_eq!(restarted, [false, true, true], "{}", prompt.terminal.screen());

@@ -105,7 +105,7 @@ impl Site {
     }
 
     fn quorate(&self, verb: &str, runbook: &Path, flags: &[&str]) -> Command {
-        let mut command = program();
+        let mut command = as_operator();
         command
             .arg(verb)
             .arg(runbook)
@@ -177,4 +177,23 @@ fn new_folder() -> TempDir {
 fn own_address(number: u32) -> String {
     let process = std::process::id();
     format!("127.{}.{}.{number}", 1 + (process >> 8) % 254, process % 256)
+}
+
+/// quorate as an operator who is not root. Root becomes `nobody`, and keeps its files.
+fn as_operator() -> Command {
+    let plain = program();
+    if run(Command::new("id").arg("-u")).trim() != "0" {
+        return plain;
+    }
+    let mut command = Command::new("unshare");
+    command.args(["--user", "--map-user=65534", "--map-group=65534"]);
+    command.arg(plain.get_program()).stdin(Stdio::null());
+    command.current_dir(plain.get_current_dir().expect("it has a folder"));
+    for (name, value) in plain.get_envs() {
+        match value {
+            Some(value) => command.env(name, value),
+            None => command.env_remove(name),
+        };
+    }
+    command
 }

@@ -22,11 +22,6 @@ impl Program {
             .any(|it| self.leaving_verb(module, it).is_some())
     }
 
-    /// Whether the `undo` at this place belongs to a `copy`, and moves outwards when its block succeeds.
-    pub(crate) fn is_lasting_restore(&self, at: Span) -> bool {
-        self.origin(at) == Origin::FILES
-    }
-
     /// A verb of this very module. One whose system only a group's name suggests may not work on these hosts.
     pub(crate) fn leaving_verb(&self, module: &str, name: &str) -> Option<&Arc<VerbDefinition>> {
         self.verb(module, name)
@@ -94,11 +89,14 @@ impl Program {
 
     /// Whether a place is in the user's own runbook or module, or in `files`, which works on the user's behalf.
     pub(crate) fn is_users_text(&self, at: Span) -> bool {
-        !self.origin(at).works_for_a_system()
-            && !self
-                .written
-                .iter()
-                .any(|it| it.is_declared() && it.offset_of(at).is_some())
+        !self.origin(at).works_for_a_system() && self.declared_at(at).is_none()
+    }
+
+    /// The module of a service of the inventory, if this place is in its text. The operator has never seen that text.
+    pub(crate) fn declared_at(&self, at: Span) -> Option<&str> {
+        let mut modules = self.written.iter();
+        let module = modules.find(|it| it.is_declared() && it.offset_of(at).is_some());
+        module.map(|it| it.name.as_str())
     }
 
     /// Whether this is the verb of that name in a module that checks changing blocks.

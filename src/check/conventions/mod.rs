@@ -49,14 +49,12 @@ pub(crate) const ON_KEEP_ALERTS: &str = "on-keep-alerts";
 pub(crate) const ON_KEEP_POOLS: &str = "on-keep-pools";
 /// The verb that `put-back` calls for a host without a record. It ends what the module's `on-leave` verbs have left.
 pub(crate) const ON_PUT_BACK: &str = "on-put-back";
-/// The module of a pool or of a declared service has up to four more verbs. This one begins each block that changes a host.
+/// The module of a pool or of a declared service has up to three more verbs. This one begins each block that changes a host.
 pub(crate) const ON_CHANGING_BLOCK: &str = "on-changing-block";
 /// This one says that the service did not work before that block, so that the host is no canary.
 pub(crate) const ON_FAILING_HOST: &str = "on-failing-host";
 /// This one is skipped once another host of the same `on` has passed it.
 pub(crate) const ON_FIRST_RETURN: &str = "on-first-return";
-/// This one is skipped unless the block has restarted something on the host, or may have begun a rollout there.
-pub(crate) const ON_DISTURBED: &str = "on-disturbed";
 /// Parameters that declare a service for one run, unless the runbook uses them itself.
 pub(crate) const WORKS: &str = "works";
 pub(crate) const WATCH: &str = "watch";

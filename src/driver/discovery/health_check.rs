@@ -35,9 +35,20 @@ pub(super) async fn find_health_check(
         for path in PATHS {
             let command =
                 format!("curl -fsS -m 5 -o /dev/null --noproxy localhost http://localhost:{port}/{path}");
-            match status(nodes.first()?, &command).await {
-                Some(0) => {}
-                Some(HTTP_ERROR) => continue,
+            // `-f` passes on a redirect, which says nothing about the application behind it.
+            let answer = inspector.probe(
+                nodes.first()?,
+                CommandLine::from_quoted(format!("{command} -w '%{{http_code}}'")),
+                false,
+            );
+            match answer.await {
+                Reply::Ran {
+                    status: 0, output, ..
+                } if output.starts_with('3') => continue,
+                Reply::Ran { status: 0, .. } => {}
+                Reply::Ran {
+                    status: HTTP_ERROR, ..
+                } => continue,
                 _ => break,
             }
             let others = stream::iter(nodes.iter().skip(1)).map(|node| status(node, &command));

@@ -14,7 +14,6 @@ use super::host_units::HostUnits;
 use super::preflight::SUDO_LIMIT;
 use crate::check::UnitDefinition;
 use crate::check::conventions::DETECTED_SETTINGS;
-use crate::check::conventions::ON_LEAVE_POOLS;
 use crate::evaluate::{Reply, error_summary};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::library::{SURVEY_PROGRAM, stdlib_names};
@@ -45,8 +44,6 @@ pub(crate) struct Discovery {
     applications: BTreeMap<String, NodeSet>,
     /// Their `works` commands.
     health_checks: BTreeMap<String, String>,
-    /// Balancers, and a request that passes through them. Their servers may be up while no client reaches them.
-    frontends: Vec<(NodeSet, String)>,
 }
 
 #[derive(Default)]
@@ -258,44 +255,26 @@ impl Discovery {
         // A table needs a plain unit of the system.
         self.applications
             .retain(|unit, nodes| nodes.len() > 1 && !unit.contains(['/', '\\']));
-        (self.health_checks, self.frontends) =
-            Inspector::with(plan, transport, &SystemClock::new(), async |inspector| {
-                let find = async |unit: &str, nodes: &NodeSet| {
-                    let hosts = found.iter().filter(|(node, _)| nodes.contains(node));
-                    let ports = hosts.map(|(_, it)| it.state.tcp_ports_of(unit));
-                    let shared = ports.reduce(|one, other| &one & &other).unwrap_or_default();
-                    health_check::find_health_check(inspector, nodes, &shared).await
-                };
-                let (mut checks, mut frontends) = (BTreeMap::new(), Vec::new());
-                for (unit, nodes) in &self.applications {
-                    checks.extend(find(unit, nodes).await.map(|it| (unit.clone(), it)));
-                }
-                for (unit, nodes) in self.balancers(plan) {
-                    frontends.extend(find(unit, nodes).await.map(|it| (nodes.clone(), it)));
-                }
-                (checks, frontends)
-            })
-            .await;
+        self.health_checks = Inspector::with(plan, transport, &SystemClock::new(), async |inspector| {
+            let find = async |unit: &str, nodes: &NodeSet| {
+                let hosts = found.iter().filter(|(node, _)| nodes.contains(node));
+                let ports = hosts.map(|(_, it)| it.state.tcp_ports_of(unit));
+                let shared = ports.reduce(|one, other| &one & &other).unwrap_or_default();
+                health_check::find_health_check(inspector, nodes, &shared).await
+            };
+            let mut checks = BTreeMap::new();
+            for (unit, nodes) in &self.applications {
+                checks.extend(find(unit, nodes).await.map(|it| (unit.clone(), it)));
+            }
+            checks
+        })
+        .await;
         for (node, mut units) in found {
             units.unguarded.retain(|it| !self.applications.contains_key(it));
             for text in units.describe() {
                 self.units.entry(text).or_default().insert(node.clone());
             }
         }
-    }
-
-    /// The units of the modules that have pools, and their hosts.
-    fn balancers<'d>(&'d self, plan: &'d Plan) -> Vec<(&'d str, &'d NodeSet)> {
-        let (program, mut balancers) = (&plan.program, Vec::new());
-        for service in program.all_services() {
-            if program.leaving_verb(&service.module, ON_LEAVE_POOLS).is_some()
-                && let Some(unit) = program.settings.unit(&service.module, &service.name)
-                && let (Some(name), Some(nodes)) = (unit.names.first(), self.groups.get(&service.group))
-            {
-                balancers.push((name.as_str(), nodes));
-            }
-        }
-        balancers
     }
 
     /// Takes in what was found about one system on one host. A later line replaces an earlier one.

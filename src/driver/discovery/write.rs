@@ -122,14 +122,6 @@ impl Discovery {
                 None => ASKS_FOR_WORKS.to_owned(),
             });
         }
-        for (nodes, command) in &self.frontends {
-            let name = free_name("frontend".to_owned());
-            lines.push(format!(
-                "\n[services.{name}]\non = {}\nworks = {}",
-                quoted(nodes),
-                quoted(command)
-            ));
-        }
         for (node, host) in &self.hosts {
             let is_grouped = self.groups.values().any(|nodes| nodes.contains(node));
             if is_grouped && host.aliases.is_empty() && host.variables.is_empty() {

@@ -1,9 +1,10 @@
 //! The steps that send commands: `run`, `probe`, `reboot`, and services with their hooks.
 
-use super::{Command, Part, Resolver, Role, Scope};
+use super::{Command, Part, Resolved, Resolver, Role, Scope};
 use crate::check::{Effect, Impact, ServiceDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
+use crate::plan::StepKind;
 use crate::plan::{ServiceTarget, Step, is_take_out, order_services};
 use crate::syntax::{Arguments, CommandCall, Expression, ServiceAction, Template, TemplatePart};
 use crate::value::CommandLine;
@@ -11,7 +12,7 @@ use crate::value::CommandLine;
 impl Command {
     pub fn new(scope: &Scope, line: CommandLine, is_complete: bool) -> Command {
         Command {
-            as_root: line.runs_as_root(scope.as_root),
+            as_root: line.runs_as_root(scope.is_root()),
             line,
             is_complete,
             acts: true,
@@ -216,7 +217,12 @@ impl<'p> Resolver<'p> {
         let mut body = self.block(inner.clone(), steps, has_ended);
         let work = steps.last().filter(|_| is_take_out(services));
         let work = work.and_then(|work| body.iter().position(|it| it.step.id == work.id));
-        let returns = work.map(|work| body.split_off(work + 1));
+        let mut returns = work.map(|work| body.split_off(work + 1));
+        // The runbook's own undos outlast the return.
+        let is_own_undo = |it: &Resolved<'_>| {
+            matches!(it.step.kind, StepKind::Undo(..)) && self.plan.program.is_users_text(it.step.span)
+        };
+        returns.iter_mut().for_each(|it| it.sort_by_key(is_own_undo));
         parts.push(Part::Body(Role::Main, inner.clone(), body));
         parts.extend(self.after_start(scope, &targets));
         parts.extend(returns.map(|returns| Part::Body(Role::Main, inner, returns)));

@@ -7,7 +7,9 @@ use std::time::Duration;
 use super::LiveReport;
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet};
-use crate::journal::{Event, EventKind, NO_STEP, ORDER_OF_HOSTS, StepPlace, StepResult, WHAT_NOW};
+use crate::journal::{
+    Event, EventKind, HOST_STATE, NO_STEP, ORDER_OF_HOSTS, QUIET_WAIT, StepPlace, StepResult, WHAT_NOW,
+};
 use crate::plan::StepId;
 use crate::report::gather::{Mark, ReportLine};
 use crate::report::host_table::HostTable;
@@ -124,6 +126,10 @@ impl<'a, W: Write> LiveReport<'a, W> {
         }
         match what {
             EventKind::Caught { .. } => brief.has_failed = false,
+            // The summary has it.
+            EventKind::Note { place, .. } if place.path.parts().next_back() == Some(HOST_STATE) => {
+                return true;
+            }
             // The person has just read the failure, and typed the answer.
             EventKind::Answered { name, .. } if name == WHAT_NOW => return true,
             EventKind::TokenTaken { service, node, .. } => {
@@ -179,16 +185,27 @@ impl<'a, W: Write> LiveReport<'a, W> {
                 }
                 false
             }
-            (EventKind::Waiting { waited, .. }, Some(phase), host) => {
+            (
+                EventKind::Waiting {
+                    waited, is_holding, ..
+                },
+                Some(phase),
+                host,
+            ) => {
                 self.begin_phase(brief, at, place, host, phase);
-                *waited < LONG_WAIT
+                let is_overdue =
+                    !is_holding && self.sources.is_generated(place.span) && *waited >= QUIET_WAIT;
+                *waited < LONG_WAIT && !is_overdue
             }
             (_, Some(_), _) => {
                 self.in_flight.remove(&(place.node.clone(), place.step));
                 true
             }
-            (EventKind::StepStarted { .. }, None, Some(host)) => {
-                self.begin_own_step(brief, at, place, &host);
+            // A local step belongs to the host of its block.
+            (EventKind::StepStarted { .. }, None, host) => {
+                if let Some(host) = host.or(place.path.node().map(NodeName::from)) {
+                    self.begin_own_step(brief, at, place, &host);
+                }
                 false
             }
             (
@@ -265,6 +282,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
         let turn = brief.hosts.entry(name.clone()).or_default();
         let phase = match (phase, &turn.told) {
             (Phase::Upkeep, _) => return,
+            (Phase::Verb(_), _) if place.path.is_cleanup() => return,
             (Phase::WaitingFor(one), Some(Phase::WaitingFor(all))) if all.contains(&one[0]) => return,
             // A reboot has started them all, but a `start` gets to the next service after this wait.
             (Phase::WaitingFor(one), _) if !starts_services(&place.path) => {

@@ -202,7 +202,7 @@ fn write_node(node: Option<&NodeName>) -> String {
 
 fn write_place(at: Span, sources: &SourceMap) -> String {
     let place = (at != Span::default()).then(|| sources.place(at)).flatten();
-    place.map_or(String::new(), |place| format!("{}:{}", place.file, place.line))
+    place.map_or(String::new(), |place| place.to_string())
 }
 
 /// The differences that were accepted when the run was taken up again.

@@ -12,8 +12,11 @@ mod state;
 mod store;
 
 use std::cell::RefCell;
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::change::HostChange;
+use super::change::pools::Return;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
@@ -21,12 +24,13 @@ use super::gate::Baseline;
 use super::gate::comparison::Comparison;
 use super::gate::overrides::TAKEN_OUT;
 use super::progress::Progress;
+use crate::check::VerbDefinition;
 use crate::check::conventions::{ON_LEAVE_POOLS, ON_PUT_BACK, is_called_by_name};
 use crate::inventory::{Absence, Errand, LEAVING, NodeName, OUT, UNKNOWN};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::RestartedUnit;
 use crate::lock::AbsenceBoard;
-use crate::plan::{ServiceTarget, Step, StepKind, is_take_out, steps_within};
+use crate::plan::{ServiceTarget, Step, StepKind, is_take_out, leaving_verbs, steps_within};
 use crate::syntax::Arguments;
 use crate::value::Value;
 pub(crate) use left::look_first;
@@ -226,6 +230,23 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         let is_unknown = self.absences().of(node).is_some();
         self.note(format!("there is no readable record that {node} is out"));
         if is_unknown {
+            let program = &run.plan.program;
+            let is_lost = |verb: &&&Arc<VerbDefinition>| {
+                let mut blocks = blocks_in(body).into_iter();
+                program.leaving_verb(&verb.module, ON_PUT_BACK).is_none()
+                    && blocks.any(|it| it.verb == verb.qualified_name() && it.steps.iter().any(Step::acts))
+            };
+            let is_here = |verb: &&&Arc<VerbDefinition>| {
+                run.roles_of(node)
+                    .iter()
+                    .any(|it| it.service.module == verb.module)
+            };
+            if let Some(verb) = leaving_verbs(body).iter().filter(is_here).find(is_lost) {
+                self.refuse_record(format!(
+                    "only the lost record says how to undo `{}`",
+                    verb.qualified_name()
+                ))?;
+            }
             self.come_back(&Returns::default()).await?;
         }
         self.end_what_is_left(body).await?;
@@ -354,14 +375,19 @@ impl<'c, 'w> HostErrand<'c, 'w> {
         for (there, block) in owed {
             run.owe(&there, block.steps, block.due, &cleanups);
         }
-        let value = run
-            .recovery()
-            .return_host(context, Ok(Value::text("")), cleanups, (pools, false))
-            .await?;
+        let back = Return {
+            context: context.clone(),
+            cleanups: cleanups.into_inner(),
+            pools,
+            verbs: Vec::new(),
+        };
+        if let Some(change) = HostChange::of(run, context) {
+            change.return_host(Ok(Value::text("")), back).await?;
+        }
         let mut members = run.roles_of(node);
         members.retain(|it| returns.members.contains(&it.key()) && !run.has_held_back());
         self.require_up(&members).await?;
-        Ok(value)
+        Ok(Value::text(""))
     }
 
     async fn await_host(&self) -> Result<(), Interrupt> {

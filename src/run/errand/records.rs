@@ -264,6 +264,11 @@ impl Records<'_, '_> {
         is_back
     }
 
+    /// Keeps the host recorded as out, whatever a later look of this attempt shows.
+    pub fn note_fault(&self, node: &NodeName, fault: String) {
+        self.update(node, |it| it.fault = Some(fault));
+    }
+
     pub fn note_crash(
         &self,
         node: &NodeName,

@@ -141,7 +141,7 @@ impl StoredBlock {
     /// The place where `take-out` reached the block.
     pub fn context(&self, block: &Block<'_>, host: &ExecutionContext) -> ExecutionContext {
         let name = self.verb.rsplit('.').next().unwrap_or_default();
-        let mut context = host.further(name).further(&format!("finally {}", self.number));
+        let mut context = host.further(name).further(&format!("finally ({})", self.number));
         let fresh = Frame::fresh(&self.module, host.frame.place.clone());
         let variables = self.variables.iter();
         context.frame = variables.fold(fresh, |frame, (name, value)| frame.with(name, value.value()));

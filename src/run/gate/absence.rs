@@ -15,12 +15,13 @@ pub(in crate::run) struct Absent<'a, 'w>(pub &'a Executor<'w>);
 impl Absent<'_, '_> {
     /// A resume replays its steps as they were. `take-out` and `put-back` do not count their own host.
     pub fn hosts(&self) -> NodeSet {
+        if let Some(hosts) = self.0.resume.replay().and_then(|it| it.taken_out()) {
+            return hosts;
+        }
         let shared = self.0.environment;
         let (own, absences) = (shared.errand.get().map(|it| it.host()), shared.absences.borrow());
         let hosts = absences.taken_out().map(Absence::node);
-        hosts
-            .filter(|it| own.as_ref() != Some(it) && !self.0.is_replaying())
-            .collect()
+        hosts.filter(|it| own.as_ref() != Some(it)).collect()
     }
 
     /// With those that other runs have left out. Their rows are not masked, since a repair must see them.

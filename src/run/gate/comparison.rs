@@ -154,12 +154,8 @@ impl<'c, 'w> Comparison<'c, 'w> {
         Ok(())
     }
 
-    /// A `try` may have caught a difference, and repaired it. If not, the host must not count as done.
-    pub async fn end_block(&self) -> Result<(), Interrupt> {
-        if !self.has_failed() || self.is_inside_another() {
-            return Ok(());
-        }
-        self.end().await?;
+    /// A host that was repaired after a failed comparison must not count as done while it takes no traffic.
+    pub fn demand_pools(&self) -> Result<(), Interrupt> {
         let roles = self.run.roles_of(self.node).into_iter();
         let mut pools = roles.filter(|it| self.run.plan.program.is_pool_membership(&it.service));
         match pools.any(|it| self.run.gate().tokens_of(&it).contains(self.node)) {

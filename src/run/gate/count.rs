@@ -35,7 +35,9 @@ impl Gate<'_, '_> {
             return Ok(());
         }
         let (loss, counted) = self.count_loss(context, budget, target, Some(node)).await?;
-        if loss.is_allowed() {
+        // A rollback takes nothing away from a member that is down already.
+        let is_repair = context.undo.is_some() && counted.blind.is_none() && counted.down.contains(node);
+        if loss.is_allowed() || is_repair {
             return Ok(());
         }
         let (service, held) = (&target.service.name, self.tokens_of(target));
@@ -54,6 +56,25 @@ impl Gate<'_, '_> {
         };
         self.run
             .refuse(context, &budget_name(&target.service), message, Some(help))
+    }
+
+    /// The members that are down, if the budget still holds, and would not without this one.
+    pub(in crate::run) async fn decides_quorum(
+        &self,
+        context: &ExecutionContext,
+        target: &ServiceTarget,
+        node: &NodeName,
+    ) -> Option<NodeSet> {
+        let budget = &target.service.budget.as_ref()?.node;
+        let counted = self.count_members(context, target).await.ok()?;
+        // Whatever this run has down itself is a part of its plan.
+        let down = counted
+            .down
+            .union(&self.absent().counted())
+            .intersection(&counted.members);
+        let down = down.difference(&self.tokens_of(target));
+        let allows = |losing| self.loss(budget, target, &counted, losing).is_allowed();
+        (counted.blind.is_none() && !down.is_empty() && allows(None) && !allows(Some(node))).then_some(down)
     }
 
     /// Whether the cluster itself shows a member as up.

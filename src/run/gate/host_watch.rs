@@ -19,25 +19,18 @@ use super::host_reading::{read, read_host};
 use super::members::members_up;
 use super::state::{Disturbance, WatchedHosts};
 use crate::check::VerbDefinition;
-use crate::check::conventions::{
-    ON_CHANGING_BLOCK, ON_DISTURBED, ON_FAILING_HOST, ON_FIRST_RETURN, is_called_by_name,
-};
-use crate::diagnostic::Span;
+use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FAILING_HOST, ON_FIRST_RETURN};
 use crate::evaluate::{ExecutionTarget, describe};
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind, StepResult};
 use crate::library::{HostChanges, HostState};
 use crate::messages;
-use crate::plan::{OnStep, ServiceTarget, Step, StepKind, steps_within};
+use crate::plan::{OnStep, ServiceTarget};
 use crate::run::act::Act;
-use crate::run::cleanup::Cleanups;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::syntax::{CommandCall, OnOption};
 use crate::value::CommandKind;
-
-/// The part of a path under which a host leaves its pools.
-const DRAIN: &str = "out of its pools";
 
 #[derive(Clone, Copy)]
 pub(in crate::run) struct HostWatch<'r, 'w>(pub &'r Executor<'w>);
@@ -50,8 +43,7 @@ impl HostWatch<'_, '_> {
     /// Each outermost `on` has its own first host.
     pub fn begin_rollout(&self) {
         let mut state = self.state();
-        (state.tried, state.disturbed, state.activated) = Default::default();
-        (state.failing, state.first_returns, state.first_host) = Default::default();
+        (state.tried, state.failing, state.first_returns, state.first_host) = Default::default();
     }
 
     /// The commands of an `on` that are watched on this host.
@@ -80,9 +72,14 @@ impl HostWatch<'_, '_> {
             && !self.0.is_left_out_host(node)
     }
 
-    /// The first host of a rollout gets the `watch` of its services, even if nothing is seen to restart there.
-    pub fn note_activation(&self, node: &NodeName) {
-        Rc::make_mut(&mut self.state().activated).insert(node.clone());
+    /// Whether one of these hosts has run the watched commands.
+    pub fn has_tried(&self, hosts: &NodeSet) -> bool {
+        self.state().tried.iter().any(|it| hosts.contains(it))
+    }
+
+    /// A host that has passed a `watch` has not passed it for a later change.
+    pub fn note_change(&self, node: &NodeName) {
+        self.state().first_returns.retain(|_, it| it != node);
     }
 
     /// A host that the run continues without must not fail it at the end.
@@ -94,8 +91,12 @@ impl HostWatch<'_, '_> {
         is_among(&self.state().restarts, commands)
     }
 
+    pub fn any_stops(&self, commands: &[&CommandCall]) -> bool {
+        is_among(&self.state().stops, commands)
+    }
+
     /// Whether a verb that checks a block is not for this host.
-    pub fn skips(&self, context: &ExecutionContext, verb: &VerbDefinition, node: &NodeName) -> bool {
+    pub fn skips(&self, context: &ExecutionContext, verb: &VerbDefinition) -> bool {
         let program = &self.0.plan.program;
         // A pool can spare one host, and a runbook may drain it with a file that makes it fail its checks.
         if program.is_check_verb(verb, ON_CHANGING_BLOCK) {
@@ -103,22 +104,20 @@ impl HostWatch<'_, '_> {
                 && !context.turn.activates
                 && !program.is_declared(&verb.module);
         }
-        if program.is_check_verb(verb, ON_DISTURBED) {
-            let state = self.state();
-            let is_first = state.activated.contains(node) && !state.first_returns.contains_key(&verb.module);
-            return !is_first && !state.disturbed.contains(node);
+        if !program.is_check_verb(verb, ON_FIRST_RETURN) {
+            return false;
         }
-        program.is_check_verb(verb, ON_FIRST_RETURN)
-            && self
-                .state()
-                .first_returns
-                .get(&verb.module)
-                .is_some_and(|it| it != node)
+        // A declared service has not read a file that was only copied.
+        let is_unaffected = !context.turn.activates
+            && program.is_declared(&verb.module)
+            && context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
+        is_unaffected || context.undo.is_some() || self.state().first_returns.contains_key(&verb.module)
     }
 
     pub fn note_passed(&self, context: &ExecutionContext, verb: &VerbDefinition, node: &NodeName) {
         let program = &self.0.plan.program;
-        if program.is_check_verb(verb, ON_FAILING_HOST) {
+        // A host that this run has drained fails the checks of its balancers on purpose.
+        if program.is_check_verb(verb, ON_FAILING_HOST) && context.taken_out.is_empty() {
             Rc::make_mut(&mut self.state().failing).insert(node.clone());
         }
         // Somebody may have rolled a resumed host back by hand.
@@ -144,8 +143,8 @@ impl HostWatch<'_, '_> {
             && on.compares_each_host(run.plan)
     }
 
-    /// Reads the host, and asks which of its members are up. Returns whether there is anything to compare.
-    pub async fn read_before_block(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) -> bool {
+    /// Reads the host, and asks which of its members are up.
+    pub async fn read_before_block(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) {
         let (there, mut command) = (context.further("before its block"), HostState::command(None));
         command.kind = CommandKind::BeforeNewLogin;
         let (mut before, mut as_root) = (None, false);
@@ -155,14 +154,14 @@ impl HostWatch<'_, '_> {
             before = read(&reply).ok();
             // The work may be the repair of a dead host.
             if before.is_none() {
-                return false;
+                return;
             }
             self.state().first_host.get_or_insert(node.clone());
         }
         let is_follower = self.state().first_host.as_ref() != Some(node);
         let members = members_up(self.0, &there, on, node).await;
         if before.is_none() && members.is_empty() {
-            return false;
+            return;
         }
         let pending = Disturbance {
             baseline: Baseline {
@@ -178,7 +177,6 @@ impl HostWatch<'_, '_> {
             is_left: false,
         };
         self.state().pending.insert(node.clone(), pending);
-        true
     }
 
     fn take_reading_before_block(&self, node: &NodeName) -> Option<Baseline> {
@@ -187,68 +185,40 @@ impl HostWatch<'_, '_> {
         Some(state.pending.remove(node)?.baseline)
     }
 
-    /// Walks the block of a host that has these watched commands. `is_alone`: the `on` has no other host.
-    pub async fn block(
-        &self,
-        mut context: ExecutionContext,
-        (on, commands): (&OnStep, &[&CommandCall]),
-        is_alone: bool,
-    ) -> StepOutcome {
-        let (run, node) = (self.0, self.0.current_node(&context)?.clone());
-        context.turn.watched = commands.iter().map(|it| it.command.span).collect();
-        let mut pools = run.roles_of(&node);
-        pools.retain(|it| run.plan.program.is_pool_membership(&it.service) && !context.is_losing(it, &node));
-        let out = context.further(DRAIN);
-        let drains = match run.resume.past().filter(|it| it.has_reached(&context.path)) {
-            // Another host may have shown the restart only after this one had begun.
-            Some(past) => past.has_reached(&out.path),
-            // One host may have to stay down for a later statement.
-            None => self.any_restarts(commands) && !(is_alone && is_among(&self.state().stops, commands)),
-        };
-        if !drains || pools.is_empty() {
-            return self.walk(&context, on, is_alone).await;
-        }
-        let mut inner = run.gate().enter_losing(&out, &node, &pools).await?;
-        let verbs = run.plan.drain();
-        Rc::make_mut(&mut inner.taken_out).push((node.clone(), verb_places(verbs)));
-        let returns = Cleanups::default();
-        let mut outcome = run.sequence(inner.clone(), verbs, &returns).await;
-        if outcome.is_ok() {
-            inner.path = context.path.clone();
-            outcome = self.walk(&inner, on, false).await;
-        }
-        let is_unwell = outcome.is_err() && Comparison::of(run, &context).is_some_and(|it| it.has_failed());
-        run.recovery()
-            .return_host(&out, outcome, returns, (pools, is_unwell))
-            .await
+    /// A host that was skipped, or has failed, shows nothing about the block.
+    fn discard_reading(&self, node: &NodeName) {
+        self.state().first_host.take_if(|it| it == node);
+        self.take_reading_before_block(node);
     }
 
-    async fn walk(&self, context: &ExecutionContext, on: &OnStep, is_alone: bool) -> StepOutcome {
-        let (run, node) = (self.0, self.0.current_node(context)?);
-        let outcome = run.scoped(context.clone(), &on.body).await;
-        if outcome.is_err() {
-            // A host that was skipped, or has failed, shows nothing about the block.
-            self.state().first_host.take_if(|it| it == node);
-            self.take_reading_before_block(node);
+    /// Ends the watch of a block that has failed.
+    pub fn give_up(&self, node: &NodeName, on: &OnStep, outcome: &StepOutcome) {
+        self.discard_reading(node);
+        let mut options = on.options.iter();
+        let is_accepted = options.any(|it| matches!(it.node, OnOption::Tolerating(_)));
+        let mut state = self.state();
+        if is_accepted || !self.0.is_runbook || matches!(outcome, Err(Interrupt::GivenUp(_))) {
+            state.pending.remove(node);
         }
-        if matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
-            let is_accepted = on
-                .options
-                .iter()
-                .any(|it| matches!(it.node, OnOption::Tolerating(_)));
-            let mut state = self.state();
-            if is_accepted || !run.is_runbook || matches!(outcome, Err(Interrupt::GivenUp(_))) {
-                state.pending.remove(node);
-            }
-            // A `try` may catch the failure.
-            state
-                .pending
-                .entry(node.clone())
-                .and_modify(|it| it.is_left = true);
-            return outcome;
+        // A `try` may catch the failure.
+        state
+            .pending
+            .entry(node.clone())
+            .and_modify(|it| it.is_left = true);
+    }
+
+    /// Compares a host after the steps of its block, unless a later statement may start what they have ended.
+    pub async fn end_block(&self, context: &ExecutionContext, is_skipped: bool) -> Result<(), Interrupt> {
+        let (run, node) = (self.0, self.0.current_node(context)?);
+        let is_own = |it: &Disturbance| it.place.path.is_in(&context.path);
+        if context.turn.watched.is_empty() && !self.state().pending.get(node).is_some_and(is_own) {
+            return Ok(());
+        }
+        if is_skipped {
+            self.discard_reading(node);
         }
         let pending = self.state().pending.get(node).cloned();
-        if let (Some(pending), true) = (pending, is_alone)
+        if let (Some(pending), true) = (pending, context.turn.is_only_host)
             && let Some(command) = pending.command
             && let Some(comparison) = Comparison::of(run, context)
             && let Some(ended) = comparison.find_ended(&pending.baseline).await
@@ -262,16 +232,16 @@ impl HostWatch<'_, '_> {
                 .pending
                 .entry(node.clone())
                 .and_modify(|it| it.is_left = true);
-            return outcome;
+            return Ok(());
         }
-        self.compare(context, node).await.and(outcome)
+        self.compare(context, node).await
     }
 
     pub fn applies(&self, context: &ExecutionContext, call: &CommandCall) -> bool {
         context.node().is_some() && context.turn.watched.contains(&call.command.span)
     }
 
-    /// Whether a probe may be a deploy script. It has no canary, since a look must reach all hosts at once.
+    /// Whether a probe may be a deploy script.
     pub fn doubts(&self, context: &ExecutionContext, call: &CommandCall) -> bool {
         let (run, Some(node)) = (self.0, context.node()) else {
             return false;
@@ -320,6 +290,7 @@ impl HostWatch<'_, '_> {
         if names.is_empty() {
             return Ok(());
         }
+        self.0.command_effects.has_disturbed.set(true);
         let failed = context.fail(
             RunFailureKind::Failed,
             messages::disturbed_by_probe(&names.join(", ")),
@@ -381,7 +352,6 @@ impl HostWatch<'_, '_> {
             return;
         }
         let command = describe(&call.command.node);
-        Rc::make_mut(&mut self.state().disturbed).insert(node.clone());
         let is_news = Rc::make_mut(&mut self.state().restarts).insert(command.clone());
         // A service that a module knows has its own note, its own waits, and may stay stopped.
         let is_of_module = run
@@ -487,7 +457,7 @@ impl HostWatch<'_, '_> {
         Ok(())
     }
 
-    async fn compare(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
+    pub async fn compare(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
         let Some(pending) = self.state().pending.remove(node) else {
             return Ok(());
         };
@@ -510,13 +480,4 @@ fn is_among(known: &BTreeSet<String>, commands: &[&CommandCall]) -> bool {
         && commands
             .iter()
             .any(|it| known.contains(&describe(&it.command.node)))
-}
-
-/// Where the verbs among these steps are declared.
-fn verb_places(steps: &[Step]) -> Vec<Span> {
-    let verbs = steps_within(steps).filter_map(|step| match &step.kind {
-        StepKind::Verb { verb, .. } if is_called_by_name(&verb.name) => Some(verb.span),
-        _ => None,
-    });
-    verbs.collect()
 }

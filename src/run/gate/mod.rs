@@ -67,6 +67,7 @@ use tokio::task::unconstrained;
 
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
+use crate::check::conventions::ON_HAND_OVER;
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::plan::{Hooks, ServiceTarget, Step};
@@ -122,6 +123,32 @@ impl<'r, 'w> Gate<'r, 'w> {
             self.watch().forget_service(node, one);
             if !context.is_losing(one, node) {
                 self.take_token(context, node, one);
+            }
+        }
+        Ok(())
+    }
+
+    /// Asks now what `take_away` would ask at a later step of the block, and takes nothing away.
+    pub(in crate::run) async fn ask_ahead(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &[ServiceTarget],
+        with_guards: bool,
+    ) -> Result<(), Interrupt> {
+        self.check_host(context, node).await?;
+        for one in target {
+            self.ask_budget(context, node, one).await?;
+            let guards = self.run.services().hooks(one).map(|it| &it.before_stop);
+            if let Some(guards) = guards.filter(|it| with_guards && !it.iter().any(Step::acts))
+                && self
+                    .run
+                    .plan
+                    .program
+                    .service_verb(&one.service, ON_HAND_OVER)
+                    .is_none()
+            {
+                self.ask_guards(context, one, guards).await?;
             }
         }
         Ok(())

@@ -13,6 +13,9 @@ use crate::syntax::{Statement, Test};
 /// The name of the check that keeps runs off a host between `take-out` and `put-back`.
 pub(crate) const TAKEN_OUT: &str = "taken-out";
 
+/// The part of a path under which a block asks ahead what one of its steps will ask again.
+pub(in crate::run) const ADMISSION: &str = "admission";
+
 /// The `--override` flags of a run.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Overrides<'o>(pub &'o [Override]);
@@ -61,6 +64,10 @@ impl Executor<'_> {
             return Ok(());
         }
         if let Some(allowed) = Overrides(&self.options.overrides).find(name, context.node()) {
+            // The step itself asks again, and reports the override.
+            if context.path.parts().any(|it| it == ADMISSION) {
+                return Ok(());
+            }
             self.record(EventKind::Overridden {
                 place: context.place(),
                 what: name.to_owned(),

@@ -52,13 +52,10 @@ pub(super) struct WatchedHosts {
     pub pending: BTreeMap<NodeName, Disturbance>,
     /// Those that have got a flaw, each as it was before.
     pub flawed: BTreeMap<NodeName, Baseline>,
-    /// Since the outermost `on` began: the hosts that have run a watched command, and those that it has disturbed.
+    /// Since the outermost `on` began: the hosts that have run a watched command.
     pub tried: Rc<BTreeSet<NodeName>>,
-    pub disturbed: Rc<BTreeSet<NodeName>>,
     /// Since then, too: the hosts on which a declared service did not work before their blocks.
     pub failing: Rc<BTreeSet<NodeName>>,
-    /// Those whose blocks may put a change into effect, with other hosts to follow.
-    pub activated: Rc<BTreeSet<NodeName>>,
     /// And the host that has passed the `watch` of each declared service.
     pub first_returns: BTreeMap<String, NodeName>,
     /// The host on which a restarted unit must stay up before the block counts as done.

@@ -14,6 +14,7 @@ use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
 use crate::messages;
 use crate::plan::{OnStep, ServiceTarget, Step, describe_step, steps_within};
+use crate::run::change::survey;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::syntax::{Mode, OnOption};
@@ -42,6 +43,8 @@ pub(super) struct Tally {
     pub failures: Vec<RunFailure>,
     /// Whether a failure belongs to no single node, as when the order could not be determined. It is never tolerated.
     pub has_common_failure: bool,
+    /// Whether a failure ends an `on` that would otherwise try all its nodes.
+    is_stopped: bool,
 }
 
 impl Tally {
@@ -59,7 +62,7 @@ impl Tally {
     /// Whether no further node may begin.
     pub fn is_closed(&self, options: &Options) -> bool {
         match options.tries_all {
-            true => self.has_worse(),
+            true => self.has_worse() || self.is_stopped,
             false => self.has_failed(options.tolerating),
         }
     }
@@ -132,6 +135,10 @@ impl Executor<'_> {
         if !left_out.is_empty() && self.plan.needs_whole_order(on) {
             options.skipped = left_out;
         }
+        if !on.any {
+            let may_fail = options.tries_all || options.tolerating > 0;
+            Box::pin(survey(self, context, on, (&all, &nodes, may_fail))).await?;
+        }
         if context.outage.is_some() {
             inner.starts = Some(Rc::new(RefCell::new(Vec::new())));
         }
@@ -151,6 +158,13 @@ impl Executor<'_> {
         {
             tally.failures.push(*failure);
             tally.has_common_failure = true;
+        }
+        if context.node().is_none() && !context.is_cleanup && !tally.has_failed(options.tolerating) {
+            let (acts, hosts) = (on.body.iter().any(Step::acts), (&tally.begun, &tally.done));
+            self.state
+                .borrow_mut()
+                .progress
+                .note_block(acts, hosts, &tally.failures);
         }
         self.close_on(&inner, &nodes, &options, tally).await
     }
@@ -215,7 +229,15 @@ impl Executor<'_> {
         Err(worst.map_or_else(nobody, |worst| Interrupt::RunFailure(Box::new(worst))))
     }
 
-    pub(super) async fn answers(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+    pub(in crate::run) async fn answers(&self, context: &ExecutionContext, node: &NodeName) -> bool {
+        self.why_silent(context, node).await.is_none()
+    }
+
+    pub(in crate::run) async fn why_silent(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+    ) -> Option<String> {
         let command = CommandLine::from_quoted("true");
         let ask = Ask {
             node: Some(node.clone()),
@@ -223,7 +245,10 @@ impl Executor<'_> {
             limit: crate::run::act::PROBE_LIMIT,
             input: None,
         };
-        matches!(self.ask(context, &ask).await, Reply::Ran { .. })
+        match self.ask(context, &ask).await {
+            Reply::Ran { .. } => None,
+            Reply::Silent(why) => Some(why),
+        }
     }
 
     /// Lists what a dry run cannot walk, since the nodes are not known yet.
@@ -296,12 +321,21 @@ impl Executor<'_> {
             false => NodeSet::default(),
         };
         while !left.is_empty() && !tally.is_closed(options) {
-            let last = self
+            let mut last = self
                 .deferred_nodes(context, &mut order, &left, &tally.done)
                 .await?;
+            // A host in repair goes last, but before a leader whose version must not be ahead.
+            let absent = self.gate().absent().hosts().intersection(&left);
+            if !absent.is_empty() && !left.is_within(&last.union(&absent)) {
+                last.insert_all(&absent);
+            } else if !absent.is_empty() && !self.plan.needs_whole_order(on) {
+                last = absent;
+            }
             size = sizes.next().unwrap_or(size);
             let is_due = |node: &&NodeName| left.contains(node) && !last.contains(node);
+            let trial = find_trial_host(self, &left).filter(|_| tally.begun.is_empty());
             let batch = match alone.iter().find(is_due) {
+                _ if trial.is_some() => NodeSet::from_iter(trial),
                 Some(node) if left.iter().filter(is_due).all(|it| alone.contains(it)) => {
                     NodeSet::from_iter([node.clone()])
                 }
@@ -319,6 +353,7 @@ impl Executor<'_> {
                 tally,
             )
             .await;
+            tally.has_common_failure |= self.command_effects.has_disturbed.get();
         }
         Ok(())
     }
@@ -454,6 +489,10 @@ impl Executor<'_> {
             if let (Some(canaries), StepResult::Done) = (&mut canaries, &result) {
                 canaries.note_done(&node);
             }
+            // A host that a copy cannot reach says nothing about the file, but one that fails its check does.
+            tally.is_stopped |= options.tolerating == 0
+                && on.body.iter().any(Step::acts)
+                && matches!(&result, StepResult::RunFailure(it) if it.kind != RunFailureKind::Unreachable && self.plan.program.origin(it.at) != Origin::FILES);
             tally.add(node, result, outcome);
         }
     }
@@ -520,6 +559,18 @@ impl Executor<'_> {
             Interrupt::RunFailure(Box::new(worst))
         }))
     }
+}
+
+/// The host on which `quorate on` tries an unknown program first.
+fn find_trial_host(run: &Executor<'_>, nodes: &NodeSet) -> Option<NodeName> {
+    if !run.environment.tries_probe {
+        return None;
+    }
+    let is_guarded = |node: &&NodeName| {
+        let mut roles = run.roles_of(node).into_iter();
+        roles.any(|it| run.plan.program.has_specific_budget(&it.service))
+    };
+    nodes.iter().find(is_guarded).cloned()
 }
 
 pub(super) fn interrupted(context: &ExecutionContext) -> RunFailure {

@@ -6,9 +6,9 @@ use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, StepResult};
 use crate::plan::{OnStep, Step};
+use crate::run::change::HostChange;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
-use crate::run::gate::comparison::Comparison;
 use crate::run::resume::left_out::LEFT_OUT;
 use crate::syntax::OnOption;
 use crate::value::Value;
@@ -76,32 +76,16 @@ impl Executor<'_> {
                 .past()
                 .is_some_and(|it| it.is_resumed() && it.has_reached(&path));
             inner.turn.activates = on.activates(self.plan);
-            if !context.turn.is_only_host && on.may_activate(self.plan) {
-                watch.note_activation(&node);
-            }
         }
         let watched = watch.commands(&inner, on, &node);
-        let is_compared = changes_host
-            && !is_left_out
-            && included.is_ok()
-            && watch.may_compare(&inner, on)
-            && Box::pin(watch.read_before_block(&inner, on, &node)).await;
-        let mut outcome = match included {
-            Ok(()) if watched.is_empty() && !is_compared => self.scoped(inner, &on.body).await,
-            Ok(()) => Box::pin(watch.block(inner, (on, &watched), context.turn.is_only_host)).await,
-            Err(interrupt) => Err(interrupt),
+        inner.turn.watched = watched.iter().map(|it| it.command.span).collect();
+        if changes_host && !is_left_out && included.is_ok() && watch.may_compare(&inner, on) {
+            Box::pin(watch.read_before_block(&inner, on, &node)).await;
+        }
+        let mut outcome = match (included, HostChange::of(self, &inner)) {
+            (Ok(()), Some(change)) => change.carry_out(on, context.node() == Some(&node)).await,
+            (included, _) => included.map(|()| Value::text("")),
         };
-        if let Some(comparison) =
-            Comparison::of(self, &skipped).filter(|_| outcome.is_ok() && context.node() != Some(&node))
-        {
-            outcome = Box::pin(comparison.end_block()).await.and(outcome);
-            if outcome.is_ok() && on.is_last_change(self.plan) {
-                outcome = Box::pin(comparison.judge_flaws()).await.and(outcome);
-            }
-        }
-        if outcome.is_err() {
-            Box::pin(self.recovery().count_late_returns(&node)).await;
-        }
         if changes_host && !matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
             self.left_hosts().end_block(&node).await;
         }

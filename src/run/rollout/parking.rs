@@ -8,7 +8,7 @@ use crate::journal::{RunFailure, RunFailureKind};
 use crate::plan::{OnStep, Step, StepKind, steps_within};
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
-use crate::syntax::{Mode, NodeExpression, ServiceAction};
+use crate::syntax::{Mode, NodeExpression};
 use crate::transport::StepPath;
 use crate::value::write_duration;
 
@@ -29,18 +29,11 @@ impl Executor<'_> {
     }
 
     fn rolls(&self, on: &OnStep) -> bool {
-        let takes_down = steps_within(&on.body).any(|step| match &step.kind {
-            StepKind::Service(call) => {
-                matches!(call.action.node, ServiceAction::Stop | ServiceAction::Restart)
-            }
-            StepKind::Reboot(_) | StepKind::Losing(..) => true,
-            _ => false,
-        });
         let is_one_node =
             matches!(&on.nodes.node, NodeExpression::Name(name) if self.plan.inventory.node(name).is_some());
         !on.any
             && on.body.iter().any(Step::acts)
-            && (takes_down || !(is_one_node || matches!(on.mode, Mode::InParallel)))
+            && (on.takes_down() || !(is_one_node || matches!(on.mode, Mode::InParallel)))
     }
 
     /// Whether the journal shows a body as finished, or its host is left out.

@@ -12,6 +12,7 @@ use crate::journal::{Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFail
 use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::run::act::{Act, CompletionCheck};
+use crate::run::change::HostChange;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::service::Services;
 use crate::syntax::ServiceAction;
@@ -28,7 +29,7 @@ impl Services<'_, '_> {
                 .borrow_mut()
                 .gate
                 .note_change(node, &act.command, is_upgrade);
-            self.run.recovery().note_restart(context, act);
+            HostChange::of(self.run, context).inspect(|it| it.note(act, is_well));
         }
         match &act.settles {
             CompletionCheck::Service(target, false) => {

@@ -155,14 +155,14 @@ impl Connection {
         let sent = writer.exec(true, sent).await;
         sent.map_err(|error| Lost::Stale(self.describe(&error)))?;
         self.open_ahead(AHEAD);
-        let writing = write_input(&writer, input);
+        let (writing, may_kill) = (write_input(&writer, input), reply.may_kill);
         let reading = self.read_reply(&mut output, reply, deadline);
         let (reading, writing) = (std::pin::pin!(reading), std::pin::pin!(writing));
         let reply = match select(reading, writing).await {
             Either::Left((reply, _)) => reply,
             Either::Right((never, _)) => match never {},
         };
-        if matches!(reply, Err(Lost::Late)) {
+        if may_kill && matches!(reply, Err(Lost::Late)) {
             // Most servers pass it on; one that does not lets it run on, which is why it counts as unknown.
             let _ = timeout(FAREWELL, writer.signal(Sig::KILL)).await;
         }

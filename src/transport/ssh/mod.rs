@@ -198,7 +198,10 @@ impl SshTransport {
             input.text = Secret::new(secrets + input.text.reveal());
         }
         match request.command.kind {
-            CommandKind::Plain | CommandKind::NewLogin | CommandKind::BeforeNewLogin => {}
+            CommandKind::Plain
+            | CommandKind::Health
+            | CommandKind::NewLogin
+            | CommandKind::BeforeNewLogin => {}
             CommandKind::Service => code.push_str(&UNIT_PROGRAM),
             CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
         }
@@ -485,6 +488,7 @@ impl SshTransport {
                 let pieces = input.unwrap_or_default();
                 input = Some(pieces.behind(password, reply.output.when_begun()));
             }
+            reply.may_kill = request.purpose != Purpose::Act;
             // ssh ends both streams together.
             reply.remark = remark_on_open_output(request, true);
             if let Some(path) = &request.output_file {

@@ -20,6 +20,8 @@ pub(super) struct Reply {
     pub is_complete: bool,
     /// What follows the errors if they were not.
     pub remark: String,
+    /// Whether the command may be killed at its time limit. A change must not be cut off halfway.
+    pub may_kill: bool,
 }
 
 /// The longest line that is shown of what a start-up file printed, in letters.
@@ -34,6 +36,7 @@ impl Reply {
             status: None,
             is_complete: false,
             remark: String::new(),
+            may_kill: true,
         }
     }
 

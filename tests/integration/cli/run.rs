@@ -371,7 +371,8 @@ fn an_exported_run_is_asked_for_where_it_left() {
     let (name, _) = kept(&place);
     place.run(&["export", "-o", "run.json"]).ends(0);
     place.write("fine", "");
-    for flags in [&[][..], &["--yes"], &["--answer", "continue-exported=no"]] {
+    place.run(&["resume", "--answer", "continue-exported=no"]).ends(8);
+    for flags in [&[][..], &["--yes"]] {
         let told = place.run(&[&["resume"], flags].concat());
         told.ends(8)
             .complains("was exported from this machine at 20")

@@ -1,5 +1,6 @@
 //! The interpreter: cleanups, probes, and how a host leaves and returns.
 
+mod change;
 mod cleanups;
 mod gate;
 mod golden;

@@ -132,7 +132,8 @@ fn a_patroni_replica_stops_after_one_reading() {
     let before = Vec::from_iter(sent.iter().take_while(|it| !it.acts));
     let distinct = BTreeSet::from_iter(before.iter().map(|it| (&it.node, &it.command)));
     assert_eq!(distinct.len(), before.len());
-    assert_eq!(BTreeSet::from_iter(before.iter().map(|it| it.at)).len(), 3);
+    // One round is the survey of all hosts.
+    assert_eq!(BTreeSet::from_iter(before.iter().map(|it| it.at)).len(), 4);
 }
 
 #[test]

@@ -45,7 +45,7 @@ RELOAD = "systemctl daemon-reload"
 NO_DROP_IN = f"rm -f /etc/systemd/system/*.d/fault.conf; {RELOAD}"
 NEW_APP = f"{NO_DROP_IN}; systemctl kill -s KILL app || true; systemctl reset-failed app; systemctl restart app"
 HOLD_LOCK = "import fcntl, time; file = open('/var/lib/dpkg/lock-frontend', 'w'); fcntl.lockf(file, 2); time.sleep(9999)"
-SSH_RULE = "bed run ip rule {} pref 100 ipproto tcp dport 22 blackhole"
+SSH_RULE = "bed network ip rule {} pref 100 ipproto tcp dport 22 blackhole"
 
 USUAL = {
     "bad-package": Fault(repair="repair_app", where="app", flaw="cannot-start", jobs=("patch",)),

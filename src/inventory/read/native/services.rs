@@ -9,9 +9,18 @@ use super::{File, Value};
 use crate::inventory::{ALL_NODES, DeclaredService, InventoryError, NodeSet, read_declared_command};
 use crate::lazy_regex::LazyRegex;
 
-const KEYS: [&str; 7] = ["on", "unit", "works", "may-lose", "leave", "back", "watch"];
+const KEYS: [&str; 8] = [
+    "on",
+    "unit",
+    "works",
+    "may-lose",
+    "leave",
+    "back",
+    "watch",
+    "start-limit",
+];
 /// In seconds.
-const WATCHES: RangeInclusive<u64> = 1..=24 * 3600;
+const TIMES: RangeInclusive<u64> = 1..=24 * 3600;
 
 /// What a runbook can write as the name of a service or a group.
 static NAME: LazyRegex = LazyRegex::new("^[A-Za-z](-?[A-Za-z0-9_])*$");
@@ -46,6 +55,7 @@ pub(super) fn read_services<'a>(
             .get("on")
             .ok_or_else(|| lacks("`on`, the group of its hosts"))?;
         let command = |key: &str| table.get(key).map(|it| read_command(file, key, it)).transpose();
+        let time = |key: &str| table.get(key).map(|it| read_time(file, key, it)).transpose();
         let group = read_group(file, name, on, all, groups)?;
         let service = DeclaredService {
             name: name.to_owned(),
@@ -58,7 +68,8 @@ pub(super) fn read_services<'a>(
                 (None, Some(_)) => return Err(lacks("`leave`, the command that `back` undoes")),
                 (leave, back) => leave.zip(back),
             },
-            watch: table.get("watch").map(|it| read_watch(file, it)).transpose()?,
+            watch: time("watch")?,
+            start_limit: time("start-limit")?,
         };
         if service.unit.is_none() && service.works.is_none() {
             return Err(lacks("`works` or `unit`, to tell whether a member is up"));
@@ -149,7 +160,16 @@ fn read_budget<'a>(
     })
 }
 
-fn read_watch<'a>(file: &File<'a>, value: &Value<'a>) -> Result<std::time::Duration, InventoryError> {
-    let watch = file.duration_of(value, "`watch`", WATCHES)?;
-    watch.ok_or_else(|| file.refuse(value.span(), "`watch` must be a duration from \"1s\" to \"24h\""))
+fn read_time<'a>(
+    file: &File<'a>,
+    key: &str,
+    value: &Value<'a>,
+) -> Result<std::time::Duration, InventoryError> {
+    let time = file.duration_of(value, &format!("`{key}`"), TIMES)?;
+    time.ok_or_else(|| {
+        file.refuse(
+            value.span(),
+            &format!("`{key}` must be a duration from \"1s\" to \"24h\""),
+        )
+    })
 }

@@ -1,0 +1,123 @@
+//! A host's block is one change: it is checked, and then kept or rolled back.
+//!
+//! | phase | where | if it fails |
+//! |---|---|---|
+//! | survey, once for an `on` | `survey` | the `on` is refused before its first change |
+//! | admit | `admit` | nothing has changed |
+//! | change | the steps; `pools` takes the host out and returns it | roll back |
+//! | check | here: `works`, the comparison and the flaws, then the return, then the `watch` | roll back |
+//! | roll back | `rollback`, from what `log` has noted | the host stays out |
+//! | commit | here: the undos are discarded, and the backups deleted | roll back |
+
+mod admit;
+pub(super) mod log;
+pub(super) mod pools;
+mod rollback;
+mod survey;
+
+use std::cell::RefCell;
+
+use super::cleanup::{Cleanup, Cleanups, Lasting, Stage, take_lasting};
+use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
+use super::executor::Executor;
+use super::gate::comparison::Comparison;
+use crate::inventory::NodeName;
+use crate::plan::OnStep;
+use crate::value::Value;
+
+pub(super) use survey::survey;
+
+/// The change of the host's block that `context` lies in.
+pub(super) struct HostChange<'c, 'w> {
+    run: &'c Executor<'w>,
+    context: &'c ExecutionContext,
+    node: &'c NodeName,
+}
+
+impl<'c, 'w> HostChange<'c, 'w> {
+    pub fn of(run: &'c Executor<'w>, context: &'c ExecutionContext) -> Option<Self> {
+        let node = context.node()?;
+        Some(HostChange { run, context, node })
+    }
+
+    /// Walks the block of an `on`. `is_nested`: an enclosing block works on the same host, and will compare it.
+    pub async fn carry_out(&self, on: &OnStep, is_nested: bool) -> StepOutcome {
+        let (run, cleanups) = (self.run, Cleanups::default());
+        let mut outcome = Box::pin(self.admit(on)).await.map(|()| Value::text(""));
+        if outcome.is_ok() {
+            let mut inner = self.while_out(self.context);
+            inner.is_last = true;
+            outcome = run.sequence(inner, &on.body, &cleanups).await;
+        }
+        let mut checks = self.find(&cleanups, Stage::Check);
+        if !has_failed(&outcome) {
+            outcome = Box::pin(self.check(outcome, &cleanups, (on, is_nested))).await;
+        }
+        if !has_failed(&outcome) {
+            outcome = run.clean_up(outcome, RefCell::new(cleanups.take())).await;
+        }
+        if has_failed(&outcome) {
+            checks.extend(self.checks_of_pools());
+            outcome = Box::pin(self.roll_back_block(outcome, cleanups, checks)).await;
+            run.gate().host_watch().give_up(self.node, on, &outcome);
+        }
+        run.state.borrow_mut().changes.remove(&self.context.body());
+        outcome
+    }
+
+    /// Leaves in `cleanups` what a commit discards and a rollback needs.
+    async fn check(
+        &self,
+        outcome: StepOutcome,
+        cleanups: &Cleanups,
+        (on, is_nested): (&OnStep, bool),
+    ) -> StepOutcome {
+        let run = self.run;
+        let mut due = cleanups.take();
+        cleanups.replace(take_lasting(run.plan, &mut due, Lasting::UndosWithElse));
+        let mut outcome = run.clean_up(outcome, RefCell::new(due)).await;
+        if !has_failed(&outcome) {
+            outcome = run.clean_up(outcome, self.take(cleanups, Stage::Check)).await;
+        }
+        if has_failed(&outcome) {
+            return outcome;
+        }
+        let comparison = Comparison::of(run, self.context).filter(|_| outcome.is_ok() && !is_nested);
+        if !is_nested {
+            let watch = run.gate().host_watch();
+            Box::pin(watch.end_block(self.context, outcome.is_err())).await?;
+        }
+        // A `try` may have caught a difference, and repaired it.
+        let was_unwell = comparison.as_ref().filter(|it| it.has_failed());
+        if let Some(comparison) = was_unwell {
+            Box::pin(comparison.end()).await?;
+        }
+        if let Some(comparison) = comparison.as_ref().filter(|_| on.is_last_change(run.plan)) {
+            Box::pin(comparison.judge_flaws()).await?;
+        }
+        outcome = Box::pin(self.return_waiting(outcome)).await;
+        if has_failed(&outcome) {
+            return outcome;
+        }
+        if let Some(comparison) = was_unwell {
+            comparison.demand_pools()?;
+        }
+        run.clean_up(outcome, self.take(cleanups, Stage::Watch)).await
+    }
+
+    fn find(&self, cleanups: &Cleanups, stage: Stage) -> Vec<Cleanup> {
+        let cleanups = cleanups.borrow();
+        let wanted = cleanups.iter().filter(|it| it.stage(self.run.plan) == stage);
+        wanted.cloned().collect()
+    }
+
+    fn take(&self, cleanups: &Cleanups, stage: Stage) -> Cleanups {
+        let is_wanted = |it: &mut Cleanup| it.stage(self.run.plan) == stage;
+        RefCell::new(cleanups.borrow_mut().extract_if(.., is_wanted).collect())
+    }
+}
+
+/// A `skip` is no failure.
+pub(super) fn has_failed(outcome: &StepOutcome) -> bool {
+    matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)))
+}
