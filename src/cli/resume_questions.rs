@@ -220,47 +220,32 @@ impl Confirmations<'_> {
         let failed = interrupted.failed_changes();
         let mut warned = HashSet::new();
         for (number, block) in (1..).zip(&to_repeat) {
-            let reverted = interrupted.reverted_outside(block, plan, names);
-            if let Some(reverted) = reverted.as_ref().filter(|it| !it.is_likely)
-                && warned.insert(reverted.cleanup.clone())
-            {
-                say(&neutralise_text(&format!(
-                    "warning: the cleanup `{}` has run; if it has reverted a step of an earlier block, the resume does not repeat that step\n",
-                    reverted.cleanup
-                )));
-            }
-            let (mut kind, mut text) = match reverted.filter(|it| it.is_likely) {
-                Some(reverted) => (
-                    QuestionKind::Irreversible,
-                    format!(
-                        "`{block}` failed, and its cleanup `{}` may have reverted an earlier step, such as `{}`. The resume does not repeat that step, so do it by hand if the block needs it. Repeat the block from its first step?",
-                        reverted.cleanup, reverted.step
-                    ),
-                ),
-                None => (
-                    QuestionKind::Confirm,
-                    format!(
-                        "`{block}` failed, and its cleanup steps have run. Repeat it from its first step?"
-                    ),
-                ),
-            };
             let finished = interrupted.finished_commands(block, plan, names);
-            if !finished.is_empty() && interrupted.past().keeps_work(block, &failed) {
-                kind = QuestionKind::Irreversible;
-                text = format!("no cleanup has reverted the finished work. {text}");
+            let cleanups = interrupted.cleanup_commands(block, plan, names);
+            let lists = [
+                (
+                    "these finished steps run again if their block starts over; `--mark done STEP NODE WHY` prevents that",
+                    &finished,
+                ),
+                (
+                    "these cleanup steps have run; the resume repeats nothing that they have reverted in earlier blocks",
+                    &cleanups,
+                ),
+            ];
+            for (title, steps) in lists {
+                if !steps.is_empty() && warned.insert((title, steps.clone())) {
+                    say(&neutralise_text(&format!("{title}:\n  {}\n", steps.join("\n  "))));
+                }
             }
-            let list = String::from_iter(finished.iter().map(|it| format!("  {it}\n")));
-            if !list.is_empty() && warned.insert(list.clone()) {
-                say(&neutralise_text(&format!(
-                    "these finished steps run again if their block starts over; `--mark done STEP NODE WHY` prevents that:\n{list}"
-                )));
-            }
-            if let Some(backup) = interrupted.endangered_backup(block, plan, names) {
-                kind = QuestionKind::Irreversible;
-                text = format!(
-                    "the resume would overwrite `{backup}`; if that is a backup, move it away first. {text}"
-                );
-            }
+            let is_clear =
+                interrupted.past().is_undone(block, &failed) || (finished.is_empty() && cleanups.is_empty());
+            let kind = if is_clear {
+                QuestionKind::Confirm
+            } else {
+                QuestionKind::Irreversible
+            };
+            let text =
+                format!("`{block}` failed, and its cleanup steps have run. Repeat it from its first step?");
             if !self.ask_as(kind, &format!("{}{number}", resume_names::REPEAT_UNDONE), &text)? {
                 return Ok(None);
             }
@@ -271,50 +256,18 @@ impl Confirmations<'_> {
                 "warning: the failed block starts over on {hosts}, because its cleanup has run\n"
             ));
         }
-        let mut rollbacks = interrupted.inline_rollbacks(plan, names);
-        rollbacks.retain(|(path, _)| {
-            !to_repeat.iter().any(|it| path.is_in(it))
-                && !path.bodies().any(|it| it.node().is_some_and(is_left_out))
-        });
-        if let Some((_, rollback)) = rollbacks.first() {
-            let text = format!(
-                "the failed command may have reverted earlier steps with `{rollback}`, and the resume does not repeat them. If it has, start a new run. Count them as done?"
-            );
-            if !self.ask_as(QuestionKind::Irreversible, resume_names::COUNT_AS_DONE, &text)? {
-                return Ok(None);
-            }
-        }
         for reverted in interrupted.reverted_steps(plan, names) {
             let steps = Vec::from_iter(reverted.set_up.iter().map(|(_, words)| words.as_str())).join("; ");
-            let (kind, then) = match (&reverted.doubted, steps.is_empty()) {
-                (Some(step), repeats_nothing) => {
-                    let question = if repeats_nothing { "Continue?".to_owned() } else { format!("Repeat `{steps}` and continue?") };
-                    (
-                        QuestionKind::Irreversible,
-                        format!("this may have reverted `{step}`, which the resume does not repeat, so do that by hand if the rest needs it. {question}"),
-                    )
-                }
-                (None, false) if reverted.has_other_work => (
-                    QuestionKind::Irreversible,
-                    format!("this may not have reverted all of `{steps}`. Repeat all of that and continue?"),
-                ),
-                (None, true) => (
-                    QuestionKind::Confirm,
-                    "this does not appear to have undone any earlier step, so nothing will be repeated. Continue?".to_owned(),
-                ),
-                (None, false) => (QuestionKind::Confirm, format!("repeat `{steps}` and continue?")),
+            let then = match steps.is_empty() {
+                true => "Continue?".to_owned(),
+                false => format!("Repeat `{steps}` and continue?"),
             };
-            if !self.ask_as(
-                kind,
-                resume_names::REPEAT_SETUP,
-                &format!("the runbook's `finally` block ran `{}`; {then}", reverted.finally),
-            )? {
+            let text = format!(
+                "the runbook's `finally` block ran `{}`. If the rest needs other steps that this has reverted, do those by hand. {then}",
+                reverted.finally
+            );
+            if !self.ask_as(QuestionKind::Irreversible, resume_names::REPEAT_SETUP, &text)? {
                 return Ok(None);
-            }
-            if self.answers.yes && !self.is_dry_run && !steps.is_empty() {
-                say(&neutralise_text(&format!(
-                    "warning: `{steps}` runs again, because the runbook's `finally` has run\n"
-                )));
             }
             to_repeat.extend(reverted.set_up.into_iter().map(|(path, _)| path));
         }

@@ -12,7 +12,6 @@ mod host_units;
 mod interrupted;
 mod journal_folder;
 mod journaled_run;
-mod likeness;
 mod local_files;
 pub(crate) mod locking;
 mod marks;

@@ -90,11 +90,11 @@ impl RunHistory {
         Vec::from_iter(rows.map(|row| &row.path))
     }
 
-    /// Whether the work of a block still stands although its cleanups have run: they have sent no change, or the only
-    /// failure was that of a `finally`. `failed` are the changes that the history has dropped.
-    pub(crate) fn keeps_work(&self, body: &StepPath, failed: &[(StepPath, &str)]) -> bool {
+    /// Whether an `undo` of a block has changed something, and no cleanup has failed. `failed` are the changes that the
+    /// history has dropped.
+    pub(crate) fn is_undone(&self, body: &StepPath, failed: &[(StepPath, &str)]) -> bool {
         let cleanups = self.cleanups_in(body, failed);
-        (cleanups.follow_success && !cleanups.has_undo) || !(cleanups.has_changed || cleanups.has_failed)
+        cleanups.has_undo && cleanups.has_changed && !cleanups.has_failed
     }
 
     /// The `finally` blocks whose first change has failed after their block had succeeded. Only they need to run again.

@@ -7,7 +7,6 @@
 mod acting;
 mod arithmetic;
 mod background;
-mod backups;
 mod bash;
 mod bash_words;
 mod behind;
@@ -48,7 +47,6 @@ mod read;
 mod receivers;
 mod removal;
 mod retries;
-mod rollbacks;
 mod scripts;
 mod sending;
 mod services;
@@ -69,7 +67,6 @@ pub(crate) use acting::{find_change, find_unseen_statements, operands};
 pub(crate) use background::{
     has_unawaited_output, kills_checked_pipe, pipes_into_job, reads_input_in_background,
 };
-pub(crate) use backups::{consumes_backup, find_backups};
 pub(crate) use bash::{may_evaluate_braces, needs_bash, options_of_sh, redirects_timed_errors};
 pub(crate) use behind::{SSH_VALUED, WrappedCommand, behind, own_name};
 pub(crate) use clients::{ClientRule, changes_through_client, names_client};
@@ -100,7 +97,6 @@ pub(crate) use power::{find_power_command, is_elsewhere, reboots_now, takes_down
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::read_command;
 pub(crate) use receivers::ends_in_replacement;
-pub(crate) use rollbacks::find_rollback;
 pub(crate) use scripts::{find_script_files, is_script, relays_input, shell_options};
 pub(crate) use sending::{as_typed, checked_text, in_its_shell, runs_in_bash, text_for_shell};
 pub(crate) use services::{killed, managed};

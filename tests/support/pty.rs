@@ -46,9 +46,20 @@ impl Terminal {
         words: &[&str],
         variables: &[(&str, &str)],
     ) -> Terminal {
+        Terminal::start_program(PROGRAM, (rows, columns), folder, words, variables)
+    }
+
+    /// The same for a program that starts quorate.
+    pub fn start_program(
+        program: &str,
+        (rows, columns): (u16, u16),
+        folder: &Path,
+        words: &[&str],
+        variables: &[(&str, &str)],
+    ) -> Terminal {
         let (pty, pts) = open().expect("a terminal");
         pty.resize(Size::new(rows, columns)).expect("it has a size");
-        let child = Command::new(PROGRAM)
+        let child = Command::new(program)
             .args(words)
             .current_dir(folder)
             .env("XDG_STATE_HOME", folder.join("state"))

@@ -3,14 +3,16 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Stdio};
 
+use crate::pty::Terminal;
 use crate::support::{PROGRAM, data, is_thinly_sampled, lacks_user_namespaces, path_without_ports};
 
 const CHANGES: [&str; 3] = ["copy", "command", "both"];
 const EFFECTS: [&str; 3] = ["reload", "restart", "script"];
 const FAULTS: [&str; 7] = ["none", "step", "works", "watch", "flaw", "refusal", "time-limit"];
 const WAYS: [&str; 3] = ["runbook", "prompt", "resume"];
+
+const NAMESPACES: &str = "--user --map-root-user --mount --net --pid --kill-child --mount-proc";
 
 const INVENTORY: &str = "name = 'change'\n[groups]\nweb = 'w[1-2]'\nquorate_lock = 'w1'\n\
     [nodes.w1]\nconnection = 'local'\nenvironment.HOST = 'w1'\n[nodes.w2]\nconnection = 'local'\nenvironment.HOST = 'w2'\n\
@@ -79,25 +81,45 @@ impl Row {
         if self.way == "copy" {
             write("state/live", "");
         }
-        let log = fs::File::create(folder.path().join("output")).expect("it is writable");
-        let status = Command::new("unshare")
-            .args("--user --map-root-user --mount --net --pid --kill-child --mount-proc".split(' '))
-            .arg(data("change/try"))
-            .args([PROGRAM, self.way])
-            .current_dir(folder.path())
-            .env("PATH", path_without_ports())
-            .env_remove("QUORATE_JOURNAL")
-            .env_remove("QUORATE_INVENTORY")
-            .stdin(Stdio::null())
-            .stdout(log.try_clone().expect("it is a file"))
-            .stderr(log)
-            .status();
-        let verdict = self.judge(
-            &folder.path().join("result"),
-            status.expect("it starts").success(),
-        );
-        let output = fs::read_to_string(folder.path().join("output")).unwrap_or_default();
-        verdict.err().map(|why| format!("{self:?}: {why}\n{output}"))
+        let program = data("change/try");
+        let mut words = Vec::from_iter(NAMESPACES.split(' '));
+        words.extend([program.to_str().expect("it is text"), PROGRAM, self.way]);
+        let path = path_without_ports();
+        let variables = [("PATH", path.as_str())];
+        let mut terminal = Terminal::start_program("unshare", (200, 160), folder.path(), &words, &variables);
+        if self.way == "prompt" {
+            self.type_into(&mut terminal);
+        }
+        let (code, screen) = terminal.end();
+        let verdict = self.judge(&folder.path().join("result"), code == Some(0));
+        verdict.err().map(|why| format!("{self:?}: {why}\n{screen}"))
+    }
+
+    /// Types the block, takes the way back if a step fails, and leaves.
+    fn type_into(self, terminal: &mut Terminal) {
+        let mut keys = self.runbook().replace('\n', "\r");
+        let mut last_row = None;
+        loop {
+            terminal.wait("a question", |terminal| {
+                let (row, before) = terminal.cursor();
+                Some(row) > last_row
+                    && (before.starts_with("change>") || before.trim_end().ends_with("stop]"))
+            });
+            let (row, before) = terminal.cursor();
+            last_row = Some(row);
+            if !before.starts_with("change>") {
+                // A command that is still running must not be undone.
+                terminal.press(if self.fault == "time-limit" {
+                    "stop\r"
+                } else {
+                    "undo\r"
+                });
+            } else if keys.is_empty() {
+                return terminal.press("\u{4}");
+            } else {
+                terminal.press(&std::mem::take(&mut keys));
+            }
+        }
     }
 
     fn judge(self, state: &Path, has_succeeded: bool) -> Result<(), String> {

@@ -190,9 +190,9 @@ fn resume_repeats_what_a_top_level_finally_has_reverted() {
         assert!(!cluster.path("flag").exists());
         cluster.quorate("resume").ends(8).says("mkdir flag");
         cluster.write("fail-offline-c", "");
-        cluster.quorate("resume --yes").ends(1);
+        cluster.quorate("resume --yes --answer repeat-setup=yes").ends(1);
         cluster.remove("fail-offline-c");
-        cluster.quorate("resume --yes").ends(0);
+        cluster.quorate("resume --yes --answer repeat-setup=yes").ends(0);
         cluster.has_done("work-a work-b work-c");
         assert!(!cluster.path("flag").exists());
     }
