@@ -3,25 +3,18 @@ use std::sync::Arc;
 use super::argument_flow::Argument;
 use super::checker::Checker;
 use super::collect::Found;
-use super::empty_values::note_passed_exceptions;
-use super::error::lost::ShellWarning;
-use super::error::misleading::Misreading;
 use super::error::{NameError, TypeError};
 use super::findings::list_names;
 use super::fit::{example_of, fits, name_type};
 use super::hints::hint_use;
-use super::input::judge_unended;
+use super::item_fields::uses_row;
 use super::listed_words::constant_text;
 use super::listed_words::listed_words;
-use super::misleading::{find_table, uses_row};
-use super::number_origin::Origin;
-use super::numbers::origin;
 use super::program::ParameterDefinition;
 use super::scope::{Provenance, Role};
 use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::messages;
-use crate::syntax::CommandCall;
 use crate::syntax::{Arguments, Expression, GuardCall, KEYWORDS, TAKE_OUT, TemplatePart, VerbCall};
 use crate::value::Type;
 
@@ -29,65 +22,8 @@ use crate::value::Type;
 type Known = (&'static str, Type);
 
 impl Checker<'_, '_> {
-    /// Warns of an `input=` that differs from the text that was read.
-    pub(super) fn judge_input(&mut self, call: &CommandCall) {
-        let mut named = call.named.iter();
-        if let Some((_, input)) =
-            named.find(|(name, _)| ["input", "input-file"].contains(&name.node.as_str()))
-            && let Expression::Text(command) = &call.command.node
-            && crate::shell::reads_input_in_background(self.shell_text(command).text())
-        {
-            self.warn_misleading(Misreading::InputInBackground, input.span);
-        }
-        let Some((_, input)) = call.named.iter().find(|(name, _)| name.node == "input") else {
-            return;
-        };
-        super::removed_paths::note_input(self, call, input.span);
-        self.refuse_masks(input);
-        if matches!(&input.node, Expression::Word(it) if it.contains(['.', '/']) || self.scope.get(it).is_some())
-        {
-            self.findings
-                .push_overridable(ShellWarning::BareInput { at: input.span });
-        }
-        if let Some(at) = find_table(&input.node, &self.scope) {
-            self.warn_misleading(Misreading::TableAsText, at);
-        }
-        let Expression::Text(command) = &call.command.node else {
-            return;
-        };
-        let command = self.shell_text(command);
-        let words = Vec::from_iter(command.text().split_whitespace());
-        let redirects = |sign: &str| {
-            let mut pairs = words.iter().zip(words.iter().skip(1).chain([&""]));
-            pairs.any(|(word, next)| {
-                word.starts_with(sign)
-                    && !format!("{word}{next}").contains("/dev/null")
-                    && !word.contains('&')
-            })
-        };
-        let appends = words
-            .windows(2)
-            .any(|it| it[0] == "cat" && it[1].starts_with(">>"))
-            || (words.contains(&"tee") && words.iter().any(|it| ["-a", "--append"].contains(it)));
-        let Some(has_lines) = judge_unended(self, &input.node) else {
-            return;
-        };
-        // These programs pass a missing newline on.
-        let writes = (redirects(">")
-            && ["cat", "sed", "head", "tail", "tr"]
-                .iter()
-                .any(|it| words.contains(it)))
-            || words.iter().any(|it| ["tee", "/dev/stdin", "dd"].contains(it));
-        let counts = words.iter().any(|it| *it == "wc" || it.ends_with("sum"));
-        if writes && origin(input, &self.scope) == Some(Origin::Trimmed) {
-            self.warn_misleading(Misreading::TrimmedInput, input.span);
-        } else if ((writes || counts) && has_lines) || appends || words.contains(&"read") {
-            self.warn_misleading(Misreading::UnendedInput, input.span);
-        }
-    }
-
     /// Keeps the `***` that replaces a secret in a host's output from being written back.
-    fn refuse_masks(&mut self, input: &Spanned<Expression>) {
+    pub(super) fn refuse_masks(&mut self, input: &Spanned<Expression>) {
         if !self.masks_output() {
             return;
         }
@@ -126,7 +62,6 @@ impl Checker<'_, '_> {
         at: Span,
     ) {
         let mut given: Vec<&str> = Vec::new();
-        let mut passed = Vec::new();
         for value in arguments
             .positional
             .iter()
@@ -150,13 +85,10 @@ impl Checker<'_, '_> {
             given.push(&parameter.name);
             self.refer(name.span, parameter.span);
             if let Some(field) = super::mode::mode_field(&name.node, value) {
-                self.scope
-                    .origins
-                    .insert(field.span, super::number_origin::Origin::Mode);
+                self.scope.origins.insert(field.span, super::scope::Origin::Mode);
             }
             self.expect(value, &parameter.kind, &format!("`{}`", parameter.name));
             self.pass_on(value, parameter);
-            passed.push((parameter.span, value));
         }
         let mut words = arguments.positional.iter();
         for parameter in parameters {
@@ -174,15 +106,12 @@ impl Checker<'_, '_> {
             } else if let Some(word) = words.next() {
                 self.expect(word, &parameter.kind, &what_for);
                 self.pass_on(word, parameter);
-                passed.push((parameter.span, word));
                 is_given = true;
             }
             if !is_given && parameter.default.is_none() && !parameter.is_rest {
                 self.report_missing(what, parameter, at);
             }
         }
-        note_passed_exceptions(self, &passed);
-        super::removed_paths::note_passed_removal(self, &passed);
         if let Some(extra) = words.next() {
             self.infer(extra);
             let names: Vec<&str> = parameters.iter().map(|it| it.name.as_str()).collect();
@@ -322,7 +251,7 @@ impl Checker<'_, '_> {
         });
     }
 
-    /// Judges an argument by what the body does with its parameter.
+    /// Notes whether the author has written an argument out.
     fn pass_on(&mut self, value: &Spanned<Expression>, parameter: &ParameterDefinition) {
         let own = match &value.node {
             Expression::Variable(it) if it.fields.is_empty() => self.scope.get(&it.name.node),
@@ -338,31 +267,6 @@ impl Checker<'_, '_> {
             None => Argument::Other,
         };
         self.scope.flow.arguments.push((parameter.span, argument));
-        if parameter.is_rest && origin(value, &self.scope) == Some(Origin::Output) {
-            self.warn_misleading(Misreading::OutputAsItem, value.span);
-        }
-        let usage = self.scope.origins.get(&parameter.span).copied();
-        super::text_edges::note_passed_edges(self, value, parameter.span);
-        super::traced_values::note_argument(self, value, parameter);
-        super::removed_paths::note_argument(self, value, parameter.span);
-        if usage == Some(Origin::Looped) {
-            super::lost_order::judge_ordered_argument(self, value);
-        }
-        if usage != Some(Origin::MayWiden) {
-            return;
-        }
-        let Expression::Variable(variable) = &value.node else {
-            let is_measured = Provenance::of(value, |it| self.provenance(it)) == Provenance::Measured;
-            if is_measured
-                && matches!(&value.node, Expression::Group(it) if matches!(it.node, Expression::Pipeline { .. }))
-            {
-                self.warn_misleading(Misreading::VanishingList, value.span);
-            }
-            return;
-        };
-        if let Some(kind) = self.scope.get(&variable.name.node).map(|it| it.kind.clone()) {
-            self.judge_vanishing(variable, &kind, value.span);
-        }
     }
 
     /// A verb and what it is given.

@@ -4,7 +4,6 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use super::listed_words::constant_text;
-use super::value_flow::inside;
 use super::value_source::{Definitions, MOST_NAMES};
 use super::verdicts::Verdict;
 use crate::diagnostic::{Span, Spanned};
@@ -40,9 +39,11 @@ pub(super) fn find_judged_lines(
     }
     for statement in find_all::<Statement>(root) {
         if let Statement::For { name, list, body } = statement {
-            let mut places = body.iter().map(|it| inside(it.span));
+            let mut places = body.iter().map(|it| it.span);
             let is_demanded = places.any(|it| {
-                let mut uses = demanded.range((&name.node, it.start)..(&name.node, it.end));
+                let mut uses = demanded.range(
+                    (&name.node, Span::new(it.start, it.start))..(&name.node, Span::new(it.end, it.end)),
+                );
                 uses.next().is_some()
             });
             if is_demanded && !tests_for_blank(body) {

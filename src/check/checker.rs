@@ -3,12 +3,11 @@ use std::sync::Arc;
 
 use super::collect::{Declared, Found, SymbolTable};
 use super::conventions::{CHANGED_VERSIONS, WATCH, WORKS};
-use super::error::lost::Usage;
-use super::error::misleading::Misreading;
 use super::error::{CheckError, NameError, NodeError};
 use super::findings::{Findings, list_names};
+use super::lints::Misreading;
+use super::lints::numbers::warn_of_spelling;
 use super::listed_words::constant_text;
-use super::numbers::warn_of_spelling;
 use super::program::ParameterDefinition;
 use super::reading::{NamedValue, Reference, Seen};
 use super::scope::{Binding, Provenance, Role, Scope};
@@ -34,10 +33,10 @@ pub(super) struct Checker<'a, 'p> {
     pub(super) place: StatementContext,
     /// Whether what is written now is given to a guard or fact, which only looks.
     pub(super) is_asked: bool,
-    /// How the status of the command that is written now is used.
-    pub(super) usage: Usage,
-    /// The names whose no lets the runbook go on.
-    pub(super) denied: std::collections::HashSet<String>,
+    /// Whether the runbook goes on if what is written now says no.
+    pub(super) accepts_no: bool,
+    /// What `input=` gives the command that is written now.
+    pub(super) command_input: String,
     /// Sets of nodes that are written out, read once.
     pub(super) sets: HashMap<String, Option<NodeSet>>,
 }
@@ -132,37 +131,22 @@ pub(super) struct Learned {
     /// Parameters of the script that are carried out where one only looks, and where that is.
     pub(super) looking: BTreeMap<String, &'static str>,
     pub(super) placements: BTreeMap<Span, crate::value::Placement>,
+    pub(super) path_parameters: Vec<(String, Span)>,
     pub(super) placed_parameters: Vec<(String, Span)>,
     pub(super) picking_sorts: BTreeSet<(Span, bool)>,
     pub(super) passed_sorts: BTreeSet<Span>,
     pub(super) picks_from_any_sort: bool,
     pub(super) named_values: super::scope::KnownValues,
     pub(super) item_fields: BTreeMap<Span, Vec<String>>,
-    pub(super) rowless: BTreeSet<Span>,
     pub(super) word_types: BTreeMap<Span, Type>,
     pub(super) value_types: BTreeMap<Span, Type>,
-    pub(super) conversions: BTreeMap<Span, String>,
     pub(super) one_line: BTreeSet<Span>,
     pub(super) doubts_rows: BTreeSet<Span>,
-    pub(super) rebuilt_numbers: BTreeMap<Span, Vec<(String, String)>>,
-    pub(super) serial_lists: BTreeSet<Span>,
-    pub(super) script_files: Vec<super::script_files::ScriptFile>,
     pub(super) refusals: BTreeSet<Span>,
     pub(super) required_differences: BTreeSet<Span>,
     pub(super) exceptions: BTreeSet<Span>,
-    pub(super) spared_files: BTreeSet<Span>,
-    /// The measured texts that are compared with a node, by the operator.
-    pub(super) node_texts: BTreeMap<Span, Span>,
     pub(super) nonempty: BTreeMap<Span, (super::program::EmptyMeaning, String)>,
-    pub(super) file_parameters: Vec<(String, Span)>,
     pub(super) typed_variables: BTreeMap<Span, Type>,
-    pub(super) word_parameters: Vec<(String, Span, crate::value::Placement)>,
-    pub(super) serial_parameters: Vec<(String, Span)>,
-    pub(super) traced_parameters: Vec<(String, super::value_flow::Use, Span)>,
-    pub(super) relayed_parameters: Vec<(String, Span)>,
-    /// Parameters of type `command` with each place where they run.
-    pub(super) command_parameters: Vec<(String, Span, super::command_use::CommandUse)>,
-    pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     /// The programs that each `run` calls, unless it bypasses a service.
@@ -373,12 +357,7 @@ impl Checker<'_, '_> {
             let known = self.learned.constants.get(index);
             return known.map_or(Type::Any, |(kind, _)| kind.clone());
         }
-        if let Some(shared) = self.inventory.variables.get(&name.node) {
-            let nodes = self.inventory.nodes();
-            let mut own = nodes.filter_map(|it| self.inventory.variable(&it.name, &name.node));
-            if matches!(self.place.node, NodeInHand::Here(_)) && own.any(|it| it != shared) {
-                self.warn_misleading(Misreading::SharedVariable, name.span);
-            }
+        if self.inventory.variables.contains_key(&name.node) {
             return Type::String;
         }
         if matches!(
@@ -551,11 +530,6 @@ impl Checker<'_, '_> {
         if !self.is_built_in {
             self.learned.seen.references.push(Reference { at, declared });
         }
-    }
-
-    /// Each use of a name, with its declaration.
-    pub(super) fn references(&self) -> BTreeMap<Span, Span> {
-        BTreeMap::from_iter(self.learned.seen.references.iter().map(|it| (it.at, it.declared)))
     }
 
     /// Remembers a call; what it needs is looked at when all bodies are known.

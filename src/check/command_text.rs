@@ -3,33 +3,17 @@ use std::sync::Arc;
 use super::bypass::Standpoint;
 use super::checker::{Body, Checker, NodeInHand};
 use super::collect::Found;
-use super::command_findings::{Judged, Purpose, judge, judge_change};
-use super::command_use::CommandUse;
-use super::empty_values::note_inner_values;
+use super::command_findings::{Judged, Purpose, Usage, judge, judge_change};
 use super::error::CommandError;
-use super::error::lost::{ShellWarning, Usage};
-use super::error::misleading::Misreading;
 use super::fit::name_type;
-use super::given::{begins_with_home, parts_given_to};
-use super::input_programs::judge_program;
+use super::lints::Misreading;
+use super::lints::ShellWarning;
 use super::listed_words::constant_text;
-use super::misleading_shell::{
-    misread_change, misread_command, misread_question, misread_value, seeks_long_name,
-};
-use super::number_origin::Origin;
-use super::passed_command::{judge_tested, judge_use, place_all};
-use super::pasted_escapes::misread_escapes;
 use super::scope::{Provenance, Role};
-use super::shell_variables::{note_shell_variables, report_hidden_value};
-use super::spelled_values::{judge_spelling, judge_units};
-use super::text_parts::{note_argument, note_destination, note_parts, note_split_input};
-use super::traced_values::note_use;
-use super::value_flow::{Destination, Use};
-use super::value_rules::narrow_rules;
 use crate::diagnostic::{Span, Spanned};
-use crate::shell::{CommandText, NODE, Reading, find_unread_variables, read_command};
-use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable, find_all};
-use crate::value::{Echo, Hazard, Placement, Type, quote};
+use crate::shell::{CommandText, LONGEST, NODE, Reading, find_outer_variables, place_values, read_command};
+use crate::syntax::{CommandCall, Expression, Quoting, TAKE_OUT, Template, TemplatePart, Variable};
+use crate::value::{Hazard, Placement, Type, quote};
 
 impl Checker<'_, '_> {
     /// `run` or `probe`: its command, its named arguments, its place. One that is no statement gives a value.
@@ -48,21 +32,13 @@ impl Checker<'_, '_> {
             (false, _) => Purpose::Look(word),
         };
         let ok = call.named.iter().find(|(name, _)| name.node == "ok");
-        let accepted = ok
-            .and_then(|(_, it)| self.declared.hints.text_at(it.span))
-            .unwrap_or_default();
-        let has_ok = ok.is_some() && !["0", "[0]"].contains(&accepted);
-        let usage = Usage {
-            accepts_no: has_ok,
-            has_ok,
-            accepts_one: accepted.split(['[', ' ', ']']).any(|it| it == "1"),
-            ..Usage::default()
-        };
-        let outer = std::mem::replace(&mut self.usage, usage);
+        let accepted = ok.and_then(|(_, it)| self.declared.hints.text_at(it.span));
+        let accepts_no = accepted.is_some_and(|statuses| !["0", "[0]"].contains(&statuses));
+        let outer = std::mem::replace(&mut self.accepts_no, accepts_no);
+        self.command_input = self.input_text(call);
         self.command_value(&call.command, purpose);
-        self.usage = outer;
-        judge_program(self, call);
-        self.judge_input(call);
+        self.command_input.clear();
+        self.accepts_no = outer;
         if purpose == Purpose::Act {
             self.note_impact(call);
         }
@@ -100,32 +76,9 @@ impl Checker<'_, '_> {
             .partition(|(name, _)| call.acts && name.node == "preview");
         // The text of `input=` is never shown, so a secret may be a part of it.
         let mut named = named;
-        let command = self.declared.hints.text_at(call.command.span).unwrap_or_default();
-        let splits_input = command.contains("xargs");
-        let mut words = command.split(|it: char| !it.is_alphanumeric());
-        let is_message = words.any(|it| ["mail", "mailx", "sendmail", "wall", "logger"].contains(&it));
-        for (name, value) in &mut named {
-            match name.node.as_str() {
-                "input" if is_message => note_use(self, Use::Message, value),
-                "input" => note_use(self, Use::Input, value),
-                "expect" => note_use(self, Use::Pattern, value),
-                "output-file" => note_use(self, Use::OutputFile, value),
-                _ => {}
-            }
-            let destination = match name.node.as_str() {
-                "input" if splits_input => Destination::Words,
-                "input" => Destination::Input,
-                "output-file" | "input-file" => Destination::Argument,
-                _ => continue,
-            };
-            note_destination(self, destination, value.span);
-            if destination == Destination::Words {
-                for template in find_all::<Template>(value) {
-                    note_split_input(self, template);
-                }
-            }
-            if let ("input", Expression::Text(template)) = (name.node.as_str(), &mut value.node) {
-                note_parts(self, template);
+        for (_, input) in named.iter_mut().filter(|(name, _)| name.node == "input") {
+            self.refuse_masks(input);
+            if let Expression::Text(template) = &mut input.node {
                 template.parts.retain(|part| !self.takes_secret(&part.node));
             }
         }
@@ -151,7 +104,7 @@ impl Checker<'_, '_> {
         let at = written.span;
         match &written.node {
             Expression::Text(template) if template.quoting != Quoting::Bare => {
-                self.command_text(template, purpose, at);
+                self.judge_command(template, purpose, at, true);
             }
             Expression::Group(inner) => self.command_value(inner, purpose),
             Expression::Word(word) => self.findings.push(CommandError::NotCommand {
@@ -186,10 +139,9 @@ impl Checker<'_, '_> {
     /// A parameter of the script is carried out where one only looks: so must be what it is given.
     fn looking_parameter(&mut self, variable: &Variable, place: &'static str) {
         let (declared, name) = (self.declared, variable.name.node.as_str());
-        judge_tested(self, variable);
         let parameter = declared.parameters.iter().find(|known| known.name == name);
         let (Body::Script, Some(parameter)) = (self.place.body, parameter) else {
-            return judge_use(self, variable, &CommandUse::question(), variable.name.span);
+            return;
         };
         let is_new = self.learned.looking.insert(name.to_owned(), place).is_none();
         if let Some(default) = &parameter.default
@@ -211,8 +163,13 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// A command text: each `$x` outside of quotes, no loop's name without `$`, and what a shell makes of it.
+    /// A command text: where its values stand, no loop's name without `$`, and what a shell makes of it.
     pub(super) fn command_text(&mut self, template: &Template, purpose: Purpose, at: Span) {
+        self.judge_command(template, purpose, at, false);
+    }
+
+    /// `is_sent` says that it is the command of a step or a probe, and no value that is passed on.
+    fn judge_command(&mut self, template: &Template, purpose: Purpose, at: Span, is_sent: bool) {
         let mut values = Vec::new();
         self.find_fields(template);
         for part in &template.parts {
@@ -225,7 +182,6 @@ impl Checker<'_, '_> {
                     }
                 }
                 TemplatePart::Variable(variable) => match self.variable(variable) {
-                    Type::Secret => self.show_secret(&variable.name),
                     kind @ (Type::Table(_) | Type::Row(_) | Type::Truth) => {
                         let help = Some(super::hints::hint_for_words(&kind).to_owned());
                         self.wrong_type("a value in a command", "words", &kind, part.span, help);
@@ -238,96 +194,48 @@ impl Checker<'_, '_> {
             return;
         }
         let text = self.shell_text(template);
+        let length = text.text().len();
+        if length > LONGEST {
+            return self.findings.push(CommandError::TooLong { length, at });
+        }
         let is_standard = self.is_built_in || self.declared.hints.is_copy_of(&self.module, at);
+        let mut placements = if is_standard {
+            Default::default()
+        } else {
+            place_values(&text)
+        };
+        for (variable, kind, at) in values {
+            match placements.remove(&at) {
+                // Only a step can send a secret beside its text.
+                Some(placement)
+                    if kind == Type::Secret
+                        && is_sent
+                        && placement.is_assigned
+                        && placement.hazard.is_none() =>
+                {
+                    self.learned.placements.insert(at, placement);
+                }
+                _ if kind == Type::Secret => self.show_secret(&variable.name),
+                Some(placement) => self.place_value((variable, &kind, at), placement, text.text()),
+                None => {}
+            }
+        }
         if !is_standard {
-            let placements = place_all(self, &text, &values, matches!(purpose, Purpose::Look(_)));
-            note_inner_values(self, template);
-            judge_units(self, template);
-            super::text_edges::note_command_edges(self, template, &placements);
-            super::removed_paths::note_command(self, template, &placements);
-            let unread = if values.is_empty() {
-                Vec::new()
-            } else {
-                find_unread_variables(text.text())
-            };
-            if let Some((variable, _, at)) = values.iter().find(|(it, ..)| unread.contains(&it.name.node)) {
-                self.findings.push_overridable(ShellWarning::ShellVariable {
-                    name: variable.name.node.clone(),
-                    at: *at,
-                });
-            }
-            for (variable, kind, at) in values {
-                let placement = placements.iter().find(|(known, _)| *known == at);
-                if let Some((_, placement)) = placement {
-                    let mut placement = placement.clone();
-                    placement.touches_value = template.values_beside(at) != [None, None];
-                    note_argument(self, &placement, text.text(), at);
-                    self.judge_source(variable, &kind, &mut placement, (at, purpose == Purpose::Act));
-                    self.place_value((variable, &kind, at), placement, text.text());
-                }
-            }
-        } else if matches!(purpose, Purpose::Look(_)) {
-            for (variable, _, at) in values.iter().filter(|it| it.1 == Type::Command) {
-                if self.scope.get(&variable.name.node).is_some() {
-                    judge_use(self, variable, &CommandUse::question(), *at);
-                }
-            }
-        }
-        if let Some(at) = self
-            .declared
-            .hints
-            .find_escaped_quote(at)
-            .filter(|_| !is_standard)
-        {
-            self.findings.push_overridable(ShellWarning::EscapedQuote { at });
-        }
-        if let Some(at) = self
-            .declared
-            .hints
-            .find_continued_comment(at)
-            .filter(|_| !is_standard)
-        {
-            self.findings
-                .push_overridable(ShellWarning::ContinuedComment { at });
-        }
-        let is_single = template.quoting == Quoting::Single;
-        let hides_value =
-            (is_single || !is_standard) && report_hidden_value(self, text.text(), is_single, at);
-        if !hides_value && !is_standard {
-            note_shell_variables(self, text.text(), at);
-            if seeks_long_name(text.text()) {
-                self.findings
-                    .push_overridable(ShellWarning::LongProcessName { at });
-            }
-            let is_probe = purpose == Purpose::Look("`probe`");
-            if let Some(misreading) = misread_command(&text, is_probe, Some(self.inventory))
-                .or_else(|| {
-                    (purpose == Purpose::Act)
-                        .then_some(text.text())
-                        .and_then(misread_change)
-                })
-                .or_else(|| misread_question(text.text()).filter(|_| self.usage.is_test))
-                .or_else(|| misread_escapes(self.declared.hints.text_at(at)?, text.text()))
-            {
-                self.warn_misleading(misreading, at);
-            }
+            self.warn_of_escapes(&text, at);
         }
         let usage = Usage {
+            purpose,
             is_standard,
-            ..self.usage
+            accepts_no: self.accepts_no,
+            input: &self.command_input,
         };
-        let findings = judge(
-            &text,
-            (purpose, usage),
-            at,
-            &self.declared.bypasses,
-            self.standpoint(),
-        );
+        let findings = judge(&text, &usage, at, &self.declared.bypasses, self.standpoint());
         for finding in findings {
             match finding {
                 Judged::Finding(finding) => self.findings.push_overridable(finding),
                 Judged::Warning(warning) => self.findings.push_overridable(warning),
                 Judged::Shell(warning) => self.findings.push_overridable(warning),
+                Judged::Misleading(kind, at) => self.findings.push_overridable(kind.at(at)),
                 Judged::UnlessDown(service, finding) => {
                     self.learned.needs_downtime.push((at, service, finding))
                 }
@@ -335,7 +243,24 @@ impl Checker<'_, '_> {
         }
     }
 
-    /// Warns of a value that may not stay text at its place, and leaves the rule for the run.
+    /// Warns of a backslash that quorate takes, and of a `\$name` that has the name of one of the runbook's values.
+    fn warn_of_escapes(&mut self, text: &CommandText, at: Span) {
+        if let Some(at) = self.declared.hints.find_escaped_quote(at) {
+            self.findings.push_overridable(ShellWarning::EscapedQuote { at });
+        }
+        let mut variables = find_outer_variables(text.text()).into_iter();
+        if let Some((name, start)) =
+            variables.find(|(name, _)| name == "node" || self.scope.get(name).is_some())
+        {
+            // One finding: the value is not called unused on top.
+            self.scope.take(&name);
+            let at = text.place_line(start);
+            self.findings
+                .push_overridable(ShellWarning::EscapedValue { name, at });
+        }
+    }
+
+    /// Warns of a value that may not stay text at its place, and leaves those rules for the run that it can break.
     fn place_value(
         &mut self,
         (variable, kind, at): (&Variable, &Type, Span),
@@ -343,24 +268,21 @@ impl Checker<'_, '_> {
         text: &str,
     ) {
         let name = variable.name.node.clone();
-        if placement.hazard == Some(Hazard::Quotes) && !crate::shell::has_misleading_quotes(text) {
-            return self.findings.push(CommandError::QuotedValue { name, at });
-        }
         let provenance = self.provenance(variable);
-        let words = self
-            .known_words(variable)
-            .filter(|_| provenance == Provenance::Written);
+        let is_written = provenance == Provenance::Written;
+        let words = self.known_words(variable).filter(|_| is_written);
         let item = if let Type::List(inner) = kind { inner } else { kind };
-        let is_plain = match (&words, item) {
-            (Some(words), _) => words.iter().all(|it| quote(it) == **it),
-            (_, Type::String | Type::Path | Type::Any | Type::Nodes | Type::Regex) => false,
-            _ => true,
+        let is_text = matches!(item, Type::String | Type::Path | Type::Any);
+        let is_plain = match &words {
+            Some(words) => words.iter().all(|it| quote(it) == **it),
+            None => !is_text && !matches!(item, Type::Nodes | Type::Regex),
         };
-        let is_meant = provenance == Provenance::Written && placement.hazard == Some(Hazard::SecondShell);
+        let default = self.scope.get(&name).and_then(|it| it.default.clone());
+        let is_meant = is_written && placement.hazard == Some(Hazard::SecondShell);
         if let Some(hazard) = placement.hazard.as_ref().filter(|_| !is_plain) {
             let (place, help) = hazard.describe();
-            let default = self.scope.get(&name).and_then(|it| it.default.as_deref());
-            let passes = *hazard == Hazard::SecondShell && default.is_some_and(|it| quote(it) != it);
+            let passes =
+                *hazard == Hazard::SecondShell && default.as_ref().is_some_and(|it| quote(it) != *it);
             let consequence = if is_meant || passes {
                 "As it is, that shell splits and expands it"
             } else {
@@ -375,100 +297,65 @@ impl Checker<'_, '_> {
                 at,
             });
         }
-        if (placement.may_reach_shell || (placement.is_program && matches!(kind, Type::List(_))))
-            && placement.hazard.is_none()
-            && !is_plain
-            && provenance != Provenance::Written
-        {
-            self.warn_misleading(Misreading::ReachesSecondShell, at);
-        }
-        let texts = self.texts_of(variable);
-        if let Some(binding) = self.scope.get(&name).filter(|it| it.role == Role::Parameter) {
-            super::traced_values::note_truth_test(self, binding.span, &placement, text);
-        }
-        let is_optional = parts_given_to(variable, &self.scope)
-            .iter()
-            .any(|it| it.may_be_empty);
-        match misread_value(&placement, (kind, is_plain, words.is_some()), &texts, text) {
-            // An empty default is meant, and a removal has its own warning.
-            Some(Misreading::EmptyInPath) if is_optional || self.scope.flow.paths.removes_component(at) => {}
-            Some(misreading) => self.warn_misleading(misreading, at),
-            None => {
-                judge_spelling(self, (variable, at), &placement, text);
-                if *kind == Type::String {
-                    self.judge_words(variable, &texts, &placement, at);
-                }
-            }
-        }
-        let origin = self
-            .scope
-            .get(&name)
-            .and_then(|it| self.scope.origins.get(&it.span));
-        if origin == Some(&Origin::JoinedOptions)
-            && (placement.is_among_options || placement.is_loop)
-            && placement.hazard.is_none()
-        {
-            self.warn_misleading(Misreading::TextAsOneName, at);
-        }
-        if placement.is_program || placement.hazard.is_some() {
-            self.place_program((variable, kind, at), placement.is_program, provenance);
-        }
         if placement.is_joined && matches!(kind, Type::List(_)) && words.is_none_or(|it| it.len() != 1) {
             self.findings.push_overridable(ShellWarning::JoinedList {
                 name: name.clone(),
                 at,
             });
         }
-        let is_path = placement.needs_text || placement.names_file;
-        let is_home = |word: &String| begins_with_home(word) || (is_path && word == "~");
-        if *kind != Type::Command && placement.hazard.is_none() && texts.iter().any(is_home) {
-            self.findings.push_overridable(ShellWarning::LiteralTilde {
-                name: name.clone(),
-                at,
-            });
+        let reads_sets = ["clush", "pdsh", "nodeset", "cluset", "quorate", "scontrol"];
+        if *kind == Type::Nodes && !reads_sets.iter().any(|program| text.contains(program)) {
+            self.warn_misleading(Misreading::FoldedSet, at);
         }
-        let expects_pattern = placement.names_file || placement.is_glob;
-        self.note_given(variable, at, placement.needs_text, expects_pattern);
-        narrow_rules(self, &mut placement, (variable, kind), provenance, text);
+        if placement.needs_text {
+            self.warn_if_empty(variable, at);
+        }
+
+        let is_code = matches!(kind, Type::Int | Type::Node | Type::Command);
+        placement
+            .hazard
+            .take_if(|hazard| is_meant || (is_code && *hazard != Hazard::Arithmetic));
+        let is_measured_text = provenance == Provenance::Measured && is_text;
+        placement.is_joined &= matches!(kind, Type::List(_) | Type::Any);
+        placement.needs_text &= is_measured_text;
+        placement.needs_item &= is_measured_text;
+        placement.refuses_mask = is_measured_text && self.masks_output();
+        placement.is_in_code &= is_text && !is_written;
+        placement.meets_login_shell &= is_text && !is_written;
+        placement.may_be_evaluated &= is_text && !is_written;
+        placement.is_statement &= placement.hazard.is_none();
         self.keep_placement(variable, at, placement);
     }
 
-    /// Warns of shell code that a second shell gets after it was put together elsewhere. The first shell reads a `command`
-    /// itself, and so removes its quotes. The values in a text never had any.
-    fn place_program(
-        &mut self,
-        (variable, kind, at): (&Variable, &Type, Span),
-        is_whole: bool,
-        provenance: Provenance,
-    ) {
+    /// Warns of a parameter or an inventory variable that is empty, at a place that needs a name.
+    pub(super) fn warn_if_empty(&mut self, variable: &Variable, at: Span) {
         let name = variable.name.node.clone();
-        let is_given = self.place.body == Body::Script
-            && self.scope.get(&name).is_some_and(|it| it.role == Role::Parameter);
-        if *kind == Type::Command && is_given {
-            self.learned.relayed_parameters.push((name, at));
-        } else if !is_given && provenance != Provenance::Written && (*kind == Type::Command || is_whole) {
-            self.findings
-                .push_overridable(ShellWarning::RelayedCode { name, at });
+        // An empty default is meant.
+        let is_optional = self.scope.get(&name).is_some_and(|it| it.may_be_empty);
+        if is_optional || self.provenance(variable) != Provenance::Given {
+            return;
         }
+        if self.texts_of(variable).iter().any(String::is_empty) {
+            let name = variable.full_name();
+            self.findings
+                .push_overridable(ShellWarning::EmptyParameter { name, at });
+        }
+        self.learned.path_parameters.push((name, at));
     }
 
     pub(super) fn keep_placement(&mut self, variable: &Variable, at: Span, mut placement: Placement) {
-        if !placement.has_rule() && placement.echo == Echo::Own {
-            return;
-        }
         if let Some(binding) = self
             .scope
             .get(&variable.name.node)
             .filter(|it| it.role == Role::Parameter)
         {
             placement.default.clone_from(&binding.default);
-            placement.meets_login_shell &= !binding.default.as_ref().is_some_and(|it| it.contains('$'));
-            if self.place.body == Body::Script && placement.hazard.is_some() {
+            if self.place.body == Body::Script {
                 self.learned.placed_parameters.push((binding.name.clone(), at));
             }
+            let declared = binding.span;
+            self.scope.flow.uses.push((declared, at));
         }
-        let parameter = self.scope.get(&variable.name.node).map(|it| it.span);
-        self.scope.flow.uses.extend(parameter.map(|it| (it, at)));
         self.learned.placements.insert(at, placement);
     }
 
@@ -513,7 +400,10 @@ impl Checker<'_, '_> {
         let mut text = CommandText::default();
         for part in &template.parts {
             match &part.node {
-                TemplatePart::Text(written) => text.add_text(written, part.span),
+                TemplatePart::Text(cooked) => {
+                    let written = self.declared.hints.text_at(part.span).unwrap_or_default();
+                    text.add_lines(cooked, written, part.span);
+                }
                 TemplatePart::Variable(variable) => match self.setting(&variable.name.node) {
                     // A client is judged by its usual name, however this installation calls it.
                     Some(setting) if setting.kind == Type::Command => {

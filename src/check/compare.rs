@@ -1,26 +1,18 @@
 use super::checker::Checker;
-use super::conventions::names_leader;
-use super::denied::name_of;
 use super::empty_values::{
     note_exception, note_excluded_variable, note_exclusion, note_pattern, note_test_for_empty,
 };
 use super::error::TypeError;
-use super::error::misleading::Misreading;
 use super::fit::{are_alike, fits, has_order, is_numeric, is_text, name_type};
 use super::hints::READ_NUMBER;
 use super::inventory_types::{inventory_type, note_compared};
+use super::lints::numbers::{find_date, warn_of_order, warn_of_product};
+use super::lints::{Misreading, compares_constants, is_quoted_node};
 use super::listed_words::constant_text;
-use super::misleading::{compares_constants, find_absorbed, names_value, uses_row};
-use super::node_texts::{judge_quoted_node, note_lookup, note_node_text};
-use super::number_origin::Origin;
-use super::numbers::{find_date, warn_of_order, warn_of_product};
-use super::passed_command::bound_values;
-use super::text_parts::note_destination;
-use super::traced_values::note_use;
-use super::value_flow::{Destination, Use};
+use super::scope::Origin;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
-    ArithmeticOperator, CompareOperator, Expression, Literal, Quantifier, Variable, Written, find_all,
+    ArithmeticOperator, CompareOperator, Expression, Literal, Quantifier, Variable, Written,
 };
 use crate::value::{Type, read_version};
 
@@ -44,14 +36,6 @@ impl Checker<'_, '_> {
             && ((is_whole(&one) && is_whole(&two)) || (one == two && one != Type::Number))
         {
             self.scope.origins.insert(operator.span, Origin::Quotient);
-        }
-        let is_literal = |it: &Written| matches!(it.node.plain_literal(), Some(Literal::Int(_)));
-        if operator.node == O::Divide
-            && is_literal(left)
-            && is_literal(right)
-            && right.span.start == left.span.end + 1
-        {
-            self.warn_misleading(Misreading::TightSlash, left.span.join(right.span));
         }
         if operator.node == O::Multiply {
             self.findings
@@ -79,7 +63,7 @@ impl Checker<'_, '_> {
             Type::List(inner) => matches!(**inner, Type::Node | Type::Nodes | Type::Any),
             _ => false,
         };
-        let (operator, sign) = (operator.node, operator.span);
+        let operator = operator.node;
         if operator == O::Subtract && is_set(&one) {
             note_exclusion(self, right);
         }
@@ -118,15 +102,6 @@ impl Checker<'_, '_> {
             }
             _ => None,
         };
-        if result == Some(Type::Nodes) {
-            super::lost_order::note_set_operation(self, (left, &one), (operator, sign), right);
-        }
-        let has_unit = |kind: &Type| matches!(kind, Type::Size | Type::Duration);
-        if result.as_ref().is_some_and(has_unit)
-            || (operator == O::Multiply && (has_unit(&one) || has_unit(&two)))
-        {
-            self.scope.origins.insert(sign, Origin::ComputedUnit);
-        }
         result.unwrap_or_else(|| {
             let help = if is_measure(&one) && is_measure(&two) {
                 Some(
@@ -178,27 +153,17 @@ impl Checker<'_, '_> {
         {
             note_test_for_empty(self, variable);
         }
-        note_lookup(self, left, operator, right);
         let passes_by_difference = match operator.node {
-            O::Is | O::In => self.usage.accepts_no,
-            O::IsNot | O::NotIn => !self.usage.accepts_no,
+            O::Is | O::In => self.accepts_no,
+            O::IsNot | O::NotIn => !self.accepts_no,
             _ => false,
         };
         if passes_by_difference {
-            note_exception(self, left, right, right.span);
-            note_exception(self, right, left, left.span);
+            note_exception(self, left, right);
+            note_exception(self, right, left);
         }
         if !self.rows.is_empty() && compares_constants(&left.node, right) {
             self.warn_misleading(Misreading::QuotedColumn, left.span);
-        }
-        if expects_plain_text(&left.node, &right.node) {
-            note_destination(self, Destination::Comparison, left.span.join(right.span));
-        }
-        if is_compared_with_itself(self, left, right) {
-            self.warn_misleading(Misreading::ComparedWithItself, right.span);
-        }
-        if matches!(&right.node, Expression::Regex(pattern) if names_value(pattern, &self.scope)) {
-            self.warn_misleading(Misreading::ValueInPattern, right.span);
         }
         if matches!(operator.node, O::In | O::NotIn) {
             return self.compare_in(&one, left, operator, right);
@@ -214,24 +179,11 @@ impl Checker<'_, '_> {
             if let Expression::Text(template) = &right.node {
                 self.template(template);
             }
-            if one == Type::Node && self.inventory.find(&text).is_none() && self.names_set(&text) {
-                self.warn_misleading(Misreading::GroupInList, right.span);
-            }
             if has_order(&one) || matches!(operator.node, O::Is | O::IsNot) {
                 return self.read_compared(&text, &one, right.span);
             }
         }
         let two = self.infer(right);
-        if one == Type::Node && two == Type::String && matches!(operator.node, O::Is | O::IsNot) {
-            note_use(self, Use::NodeName, right);
-        }
-        if (is_text(&one) || one == Type::Any)
-            && two == Type::Nodes
-            && matches!(operator.node, O::Is | O::IsNot)
-            && matches!(right.node, Expression::Name(_))
-        {
-            self.warn_misleading(Misreading::GroupAsText, right.span);
-        }
         if let (Type::Node, Expression::Variable(variable), O::Is | O::IsNot) =
             (&one, &right.node, operator.node)
         {
@@ -239,15 +191,14 @@ impl Checker<'_, '_> {
         }
         if operator.node == O::Matches {
             note_pattern(self, right);
-            note_use(self, Use::Pattern, right);
-            super::text_edges::note_pattern_edges(self, right);
         }
         let (mut one, mut two) = (one, two);
         if matches!(operator.node, O::Is | O::IsNot) {
-            for ((this, its_type), other) in [((left, &one), (right, &two)), ((right, &two), (left, &one))] {
+            for (this, other) in [(left, (right, &two)), (right, (left, &one))] {
                 note_compared(self, this, other);
-                note_node_text(self, operator.span, its_type, (other.0, other.1));
-                judge_quoted_node(self, this, other);
+                if *other.1 != Type::Node && is_quoted_node(&this.node, &other.0.node) {
+                    self.warn_misleading(Misreading::QuotedNode, this.span);
+                }
             }
         } else if operator.node != O::Matches && one == Type::String && two == Type::String {
             one = note_compared(self, left, (right, &two)).unwrap_or(one);
@@ -315,30 +266,16 @@ impl Checker<'_, '_> {
     ) {
         let words = operator.node.words();
         if let Expression::List(items) = &right.node {
-            // A word among others, or in quotes, may be a role that is named like a group.
-            let has_only_nodes = items.iter().all(|item| {
-                let names_nodes = |it: String| self.inventory.find(&it).is_some() || self.names_set(&it);
-                !matches!(item.node, Expression::Text(_))
-                    && constant_text(&item.node).is_some_and(names_nodes)
-            });
             for item in items {
                 let text = constant_text(&item.node);
                 match text {
                     Some(text) if is_text(one) || has_order(one) || matches!(one, Type::Node) => {
-                        if (*one == Type::Node
-                            || has_only_nodes
-                            || name_of(&left.node).is_some_and(|it| names_leader(&it)))
-                            && self.inventory.find(&text).is_none()
-                            && self.names_set(&text)
-                        {
-                            self.warn_misleading(Misreading::GroupInList, item.span);
-                        } else if *one != Type::Any {
+                        if *one != Type::Any {
                             self.read_compared(&text, one, item.span);
                         }
                     }
                     _ => {
                         let two = self.infer(item);
-                        note_node_text(self, operator.span, one, (item, &two));
                         let two = if let Type::List(inner) = two { *inner } else { two };
                         if !are_alike(one, &two) {
                             self.cannot_compare(one, left, words, &two, item, None);
@@ -349,10 +286,6 @@ impl Checker<'_, '_> {
             return;
         }
         let two = self.infer(right);
-        if *one == Type::Node && two.is_list_of_texts() {
-            note_use(self, Use::NodeName, right);
-            note_node_text(self, operator.span, one, (right, &Type::String));
-        }
         let fine = match &two {
             Type::Any => true,
             Type::List(inner) => are_alike(one, inner),
@@ -411,11 +344,6 @@ impl Checker<'_, '_> {
             self.wrong_type("the value after `of`", "a table", &kind, table.span, None);
         }
         self.condition(condition);
-        self.judge_row_names(condition);
-        self.judge_node_filter(&kind, condition);
-        if let Some(at) = find_absorbed(&quantifier.node, condition, &|name| self.is_column(name)) {
-            self.warn_misleading(Misreading::AbsorbedCondition, at);
-        }
         self.rows.pop();
         self.scope.close(mark);
     }
@@ -429,55 +357,20 @@ fn is_measure(kind: &Type) -> bool {
     )
 }
 
-/// Inside two lists, `it`, `$it` and a bare column all belong to the inner one.
-fn is_compared_with_itself(checker: &Checker<'_, '_>, left: &Written, right: &Written) -> bool {
-    if matches!((&left.node, &right.node), (Expression::Name(one), Expression::Name(two)) if one == two) {
-        return true;
-    }
-    if checker.rows.len() < 2 || checker.is_built_in {
-        return false;
-    }
-    let is_column = |name: &str| name == "it" || checker.is_column(name);
-    let [one, two] = [left, right].map(|side| {
-        find_all::<Variable>(side)
-            .into_iter()
-            .find(|it| it.name.node == "it")
-    });
-    let are_two_fields = match (one, two) {
-        (Some(one), Some(two)) => {
-            !one.fields.is_empty() && !two.fields.is_empty() && one.full_name() != two.full_name()
-        }
-        (None, None) => true,
-        (Some(one), None) | (None, Some(one)) => one.fields.last().is_some_and(|field| {
-            [left, right]
-                .iter()
-                .any(|it| matches!(&it.node, Expression::Name(name) if *name != field.node && name != "it"))
-        }),
-    };
-    !are_two_fields && uses_row(left, &is_column) && uses_row(right, &is_column)
-}
-
-/// Two texts that are made alike, and a test for the empty one, work with any value in them.
-fn expects_plain_text(left: &Expression, right: &Expression) -> bool {
-    match (left, right) {
-        (_, Expression::Regex(pattern)) => {
-            pattern.contains("true") || pattern.contains("false") || pattern.contains('"')
-        }
-        (Expression::Text(one), Expression::Text(two))
-            if one.with_placeholder("$") == two.with_placeholder("$") =>
-        {
-            false
-        }
-        _ => constant_text(right).is_none_or(|it| !it.is_empty()),
-    }
-}
-
 /// The name in `$name`, or in `"$code"`: only the text of a command can be compared.
 fn compared_variable<'e>(checker: &Checker<'_, '_>, written: &'e Expression) -> Option<&'e Variable> {
     match written {
         Expression::Variable(variable) => Some(variable),
-        Expression::Text(template) => match bound_values(checker, template)[..] {
-            [(variable, Type::Command, _)] => Some(variable),
+        Expression::Text(template) => match &template.parts[..] {
+            [
+                Spanned {
+                    node: crate::syntax::TemplatePart::Variable(variable),
+                    ..
+                },
+            ] => {
+                let binding = checker.scope.get(&variable.name.node)?;
+                (binding.kind == Type::Command).then_some(variable)
+            }
             _ => None,
         },
         _ => None,

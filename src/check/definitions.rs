@@ -3,18 +3,16 @@ use std::collections::{HashMap, HashSet};
 use super::checker::{Body, Checker, Extent, Learned, NodeInHand, RowNames, StatementContext};
 use super::collect::{Declared, Found};
 use super::command_findings::Purpose;
-use super::error::misleading::Misreading;
 use super::error::{EffectError, NameError, NodeError};
 use super::findings::{Findings, list_names};
 use super::fit::fits;
+use super::lints::numbers::warn_of_quotient;
 use super::module::Module;
 use super::nodes::hint_at_own_cluster;
-use super::numbers::warn_of_quotient;
 use super::program::{ParameterDefinition, ServiceDefinition};
 use super::scope::{Role, Scope};
 use super::services::find_ring;
 use super::symbol_table::Definition;
-use super::traced_values::{self, note_source};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::Inventory;
 use crate::syntax::{Declaration, Script, Statement, Template};
@@ -46,8 +44,8 @@ pub(super) fn check_bodies(
             definition: None,
         },
         is_asked: false,
-        usage: Default::default(),
-        denied: super::denied::denied_names(&main.script.statements),
+        accepts_no: false,
+        command_input: String::new(),
         sets: HashMap::new(),
     };
     checker.constants();
@@ -57,19 +55,17 @@ pub(super) fn check_bodies(
     checker.verbs();
     checker.models();
     checker.script(main, extent);
-    super::text_parts::place_parts(&mut checker);
     // A literal empty string is intentional.
     for at in checker.scope.flow.written_uses() {
         if let Some(placement) = checker.learned.placements.get_mut(&at) {
-            placement.trust_written_value();
+            (
+                placement.needs_text,
+                placement.is_in_code,
+                placement.is_in_template,
+            ) = (false, false, false);
         }
         checker.learned.nonempty.remove(&at);
     }
-    super::removed_paths::judge_removed_paths(&mut checker);
-    super::input_programs::judge_named_programs(&mut checker);
-    super::command_flow::judge_passed_commands(&mut checker);
-    traced_values::judge_uses(&mut checker);
-    super::shell_variables::judge_shell_variables(&mut checker);
     checker.learned
 }
 
@@ -85,7 +81,6 @@ impl Checker<'_, '_> {
             self.begin_body(&entry.module, entry.is_built_in, place);
             let kind = self.infer(&entry.item.value);
             let words = self.words_of(&entry.item.value);
-            note_source(self, entry.span, &entry.item.value);
             self.name_value(&entry.name, &kind, entry.span);
             self.learned.constants.push((kind, words));
         }
@@ -103,21 +98,10 @@ impl Checker<'_, '_> {
             self.defaults(&entry.item.parameters);
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
-            self.usage.accepts_no = self.denied.contains(&entry.name);
             let kind = self.block_value(&entry.item.body);
-            self.usage.accepts_no = false;
-            if let Some(last) = entry.item.body.last() {
-                self.scope.flow.sources.add(entry.span, last.span);
-                traced_values::note_fact(self, entry.span, &entry.item.body);
-            }
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings
                     .push_value(warn_of_quotient(value, &entry.item.kind, &self.scope));
-                super::text_parts::note_conversion(self, value.span, &kind, &entry.item.kind);
-                super::numbers::remember_fact(&entry.name, value, &mut self.scope);
-                if entry.item.kind == Type::Nodes {
-                    super::lost_order::judge_ordered_argument(self, value);
-                }
             }
             // Rows as they come are read as the declared columns; other shapes are a slip.
             let is_shape = !matches!(kind, Type::Table(_) | Type::List(_) | Type::Row(_));
@@ -129,12 +113,6 @@ impl Checker<'_, '_> {
                 let help = Some("split it into rows: `| columns`, `| match \"…\"`".to_owned());
                 self.wrong_type("the value of this fact", "a table", &kind, last.span, help);
             }
-            if let (Some(last), Type::String, Type::List(_)) =
-                (entry.item.body.last(), &kind, &entry.item.kind)
-            {
-                self.warn_misleading(Misreading::TextAsList, last.span);
-            }
-            super::passed_command::judge_fact(self, &entry.item);
             self.close(mark);
         }
     }
@@ -151,10 +129,7 @@ impl Checker<'_, '_> {
             self.defaults(&entry.item.parameters);
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
-            self.usage.accepts_no = self.denied.contains(&entry.name);
             self.block(&entry.item.body);
-            self.usage.accepts_no = false;
-            super::lost_steady::judge_holds(self, &entry.item.body);
             self.close(mark);
         }
     }
@@ -231,7 +206,6 @@ impl Checker<'_, '_> {
     fn defaults(&mut self, parameters: &[ParameterDefinition]) {
         for parameter in parameters {
             if let Some(default) = &parameter.default {
-                note_source(self, parameter.span, default);
                 self.expect(
                     default,
                     &parameter.kind,
@@ -384,7 +358,7 @@ impl Checker<'_, '_> {
         match extent {
             Extent::Whole => self.close(mark),
             // What a line names is for the lines to come.
-            Extent::Line => super::earlier::keep_values(self, &main.script.statements),
+            Extent::Line => super::earlier::keep_values(self),
         }
     }
 }

@@ -35,7 +35,7 @@ impl<'a> Findings<'a> {
     }
 
     /// Reports what is doubtful about a number, if anything is.
-    pub(super) fn push_value(&mut self, finding: Option<super::error::values::ValueFinding>) {
+    pub(super) fn push_value(&mut self, finding: Option<super::lints::ValueFinding>) {
         let Some(finding) = finding else { return };
         self.is_broken |= miette::Diagnostic::severity(&finding) != Some(miette::Severity::Warning);
         self.problems.push(finding);

@@ -61,30 +61,6 @@ impl Hints {
         Some(Span::new(start, start + 2))
     }
 
-    /// A line of a text in double quotes that is a comment of the shell, and ends with a `\` that joins the next line.
-    pub(super) fn find_continued_comment(&self, at: Span) -> Option<Span> {
-        let text = self.text_at(at).filter(|it| it.starts_with('"'))?;
-        let mut start = at.start;
-        let mut lines = text.split_inclusive('\n').peekable();
-        while let Some(line) = lines.next() {
-            let is_comment = |line: &str| line.trim_start().starts_with('#');
-            let backslashes = line.trim_end().len() - line.trim_end().trim_end_matches('\\').len();
-            let is_unquoted = |code: &str| ['\'', '"'].iter().all(|it| code.matches(*it).count() % 2 == 0);
-            let ends_with_comment = line
-                .trim_start_matches('"')
-                .split_once(" # ")
-                .is_some_and(|(code, _)| is_unquoted(code));
-            if (is_comment(line) || ends_with_comment)
-                && backslashes % 2 == 1
-                && lines.peek().is_some_and(|next| !is_comment(next))
-            {
-                return Some(Span::new(start, start + line.trim_end().len() as u32));
-            }
-            start += line.len() as u32;
-        }
-        None
-    }
-
     /// Escapes the `$` before a name.
     pub(super) fn write_shell_dollar(&self, name: Span) -> Option<String> {
         let starts = [1, 2].map(|length| Span::new(name.start.saturating_sub(length), name.start));

@@ -194,6 +194,10 @@ impl Checker<'_, '_> {
         match &call.command.node {
             Expression::Text(template) => {
                 let (text, input) = (self.shell_text(template), self.input_text(call));
+                // It is refused already.
+                if text.text().len() > crate::shell::LONGEST {
+                    return;
+                }
                 let reading = read_command(&text);
                 if !self.is_refused_bypass(&reading) {
                     self.learned.program_calls.insert(at, calls_of(&reading, &input));

@@ -37,3 +37,22 @@ pub(super) fn note_item_fields(checker: &mut Checker<'_, '_>, kind: &Type, list:
     }
     checker.learned.item_fields.insert(list, Vec::from_iter(fields));
 }
+
+/// Whether an expression reads the current row or item. `is_column` judges a bare name.
+pub(super) fn uses_row(root: &dyn Tree, is_column: &dyn Fn(&str) -> bool) -> bool {
+    let node = root as &dyn std::any::Any;
+    if let Some(variable) = node.downcast_ref::<Variable>() {
+        return variable.name.node == "it";
+    }
+    // Further inside, names are the columns of another table.
+    match node.downcast_ref() {
+        Some(Expression::Name(name)) => return is_column(name),
+        Some(Expression::Quantified { table: source, .. } | Expression::Pipeline { source, .. }) => {
+            return uses_row(&**source, is_column);
+        }
+        _ => {}
+    }
+    let mut is_used = false;
+    root.for_each_child(&mut |child| is_used = is_used || uses_row(child, is_column));
+    is_used
+}

@@ -6,14 +6,11 @@
 
 mod argument_flow;
 mod arguments;
-mod block_values;
 mod bypass;
 mod checker;
 mod collect;
 mod command_findings;
-mod command_flow;
 mod command_text;
-mod command_use;
 mod compare;
 pub(crate) mod conventions;
 mod definitions;
@@ -22,8 +19,6 @@ mod disruption;
 mod impact;
 mod impact_rules;
 mod implied;
-mod input;
-mod input_programs;
 mod inventory_types;
 mod item_fields;
 mod late_findings;
@@ -37,60 +32,33 @@ mod error;
 mod file_arguments;
 mod findings;
 mod fit;
-mod given;
 mod hints;
-mod idle;
+mod lints;
 mod listed_words;
-mod lost_order;
-mod lost_steady;
-mod misleading;
-mod misleading_filters;
-mod misleading_order;
-mod misleading_shell;
 mod mode;
 mod model;
 mod module;
 mod names;
-mod node_texts;
 mod nodes;
 mod number_origin;
-mod numbers;
 mod observed;
 mod origin;
-mod output_files;
 mod pace;
-mod passed_command;
-mod pasted_escapes;
 mod pattern;
 mod pipeline;
-mod process_search;
 mod program;
-mod program_values;
 mod provenance;
 mod reading;
-mod rebuilt_numbers;
-mod removed_paths;
-mod repeated_probes;
 mod safety;
 mod scope;
-mod script_files;
 mod services;
 mod settings;
-mod several_words;
 mod shadows;
-mod shell_variables;
-mod skipped_lines;
-mod spelled_values;
 mod statements;
 mod symbol_table;
-mod text_edges;
-mod text_parts;
-mod traced_values;
 mod types;
 mod unknown_variables;
 mod uses;
-mod value_flow;
-mod value_rules;
 mod value_source;
 mod verdicts;
 mod visibility;
@@ -211,22 +179,15 @@ fn check_declared(
     }
     let body = body_of(main);
     if extent == Extent::Whole {
-        idle::report_idle_texts(&body, findings);
-        misleading_order::report_outer_skips(&body, findings);
-        given::report_environment(inventory, findings);
+        lints::idle::report_idle_texts(&body, findings);
     }
     for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
-        idle::report_idle_undos(&module.script.statements, findings);
-        idle::report_undos_left_to_loops(&module.script.statements, findings);
-        idle::report_idle_conditions(&module.script.statements, findings);
-        idle::report_commas(&module.script.statements, findings);
-        misleading::report_statements(&module.script.statements, &declared.hints, findings);
-        misleading_filters::report_patterns(&module.script.statements, findings);
-        note_doubts(&module.script.statements, &mut learned, findings);
-        let inline = misleading::find_inline::<crate::syntax::CommandCall>(&module.script.statements);
+        lints::report_module(module, &declared, findings);
+        note_doubts(&module.script.statements, &mut learned);
+        let inline = lints::find_inline::<crate::syntax::CommandCall>(&module.script.statements);
         for call in inline.into_iter().filter(|it| it.acts) {
             let at = call.command.span;
-            findings.push_overridable(error::misleading::Misreading::InlineRun.at(at));
+            findings.push_overridable(lints::Misreading::Ignored(lints::Ignored::InlineRun).at(at));
             if learned.commands.get(&at).is_some_and(|it| !it.impact.is_empty()) {
                 findings.push_overridable(error::EffectError::ActsWhileLooking {
                     what: "this `run`".to_owned(),
@@ -236,7 +197,6 @@ fn check_declared(
                 });
             }
         }
-        idle::report_idle_waits(module, &declared, findings);
     }
     let input = safety::SafetyInput {
         inventory,
@@ -284,8 +244,8 @@ fn promises_of(main: &Module) -> Block {
     main.script.statements.iter().filter_map(promise).collect()
 }
 
-/// Notes where a run must doubt a value that would otherwise help it past a guard, and warns where it cannot.
-fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, findings: &mut Findings) {
+/// Notes where a run must doubt a value that would otherwise help it past a guard.
+fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned) {
     let definitions = value_source::Definitions::of(root);
     let verdicts = verdicts::find_verdicts(root, &definitions);
     learned
@@ -294,19 +254,9 @@ fn note_doubts(root: &dyn crate::syntax::Tree, learned: &mut checker::Learned, f
     learned
         .required_differences
         .extend(verdicts::find_required_differences(root, &definitions));
-    node_texts::report_node_texts(root, &learned.node_texts, &verdicts, findings);
-    for at in output_files::find_saved_twice(root) {
-        findings.push_overridable(error::lost::ShellWarning::SavedTwice { at });
-    }
-    for at in spelled_values::find_operators_in_lists(root) {
-        findings.push_overridable(error::lost::ShellWarning::OperatorInList { at });
-    }
     let judged_lines = blank_lines::find_judged_lines(root, &definitions, &verdicts);
     learned.doubts_rows.extend(judged_lines);
-    learned
-        .rebuilt_numbers
-        .extend(rebuilt_numbers::find_rebuilt_numbers(root));
-    let inline = misleading::find_inline(root);
+    let inline = lints::find_inline(root);
     learned.doubts_rows.extend(blank_rows::find_uses_of_blank_rows(
         root,
         &definitions,
@@ -362,27 +312,15 @@ fn make_program(
         picking_sorts,
         named_values: learned.named_values,
         item_fields: learned.item_fields,
-        conversions: learned.conversions,
-        rowless: learned.rowless,
         word_types: learned.word_types,
         value_types: learned.value_types,
         one_line: learned.one_line,
         doubts_rows: learned.doubts_rows,
-        rebuilt_numbers: learned.rebuilt_numbers,
-        serial_lists: learned.serial_lists,
-        script_files: learned.script_files,
         refusals: learned.refusals,
         required_differences: learned.required_differences,
         exceptions: learned.exceptions,
-        spared_files: learned.spared_files,
         nonempty: learned.nonempty,
-        file_parameters: learned.file_parameters,
         typed_variables: learned.typed_variables,
-        word_parameters: learned.word_parameters,
-        serial_parameters: learned.serial_parameters,
-        traced_parameters: learned.traced_parameters,
-        relayed_parameters: learned.relayed_parameters,
-        command_parameters: learned.command_parameters,
         commands: learned.commands,
         opacity: learned.opacity,
         disturbing: learned.disturbing,

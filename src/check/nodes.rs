@@ -1,22 +1,15 @@
-use super::checker::{Body, Checker, RowNames};
+use super::checker::{Checker, RowNames};
 use super::collect::Found;
 use super::empty_values::note_excluded_nodes;
-use super::error::misleading::Misreading;
 use super::error::{NameError, NodeError, TypeError};
 use super::fit::{fits, name_type};
-use super::given::lists_unsorted_nodes;
-use super::misleading::{report_on, uses_row};
-use super::misleading_order::collect_own;
-use super::number_origin::Origin;
-use super::numbers::origin;
-use super::output_files::{Varying, calls_saving_verb};
-use super::scope::{Provenance, Role};
+use super::lints::Misreading;
 use super::symbol_table::Definition;
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::{CLUSTERS, Shipped};
 use crate::messages;
-use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, On, Statement, find_all};
+use crate::syntax::{ArithmeticOperator, Expression, NodeExpression};
 use crate::value::Type;
 
 impl Checker<'_, '_> {
@@ -70,132 +63,10 @@ impl Checker<'_, '_> {
                 self.rows.push(RowNames::Node);
                 self.lend("it", Type::Node, at);
                 self.condition(condition);
-                self.judge_node_filter(&Type::Nodes, condition);
                 self.rows.pop();
                 self.scope.close(mark);
                 None
             }
-        }
-    }
-
-    /// Warns of an `on` that does not do what it seems to.
-    pub(super) fn judge_on(&mut self, on: &On, set: Option<&NodeSet>) {
-        if self.is_built_in {
-            return;
-        }
-        report_on(on, set, self.inventory, self.findings);
-        // A later step of the block may read what an earlier one has saved.
-        let reads_locally = on.body.iter().any(|it| matches!(it.node, Statement::Locally(_)));
-        if let (Some(first), Some(last)) = (on.body.first(), on.body.last())
-            && !(on.any || reads_locally)
-            && set.is_some_and(|it| it.len() > 1)
-        {
-            self.scope.flow.traces.shared.push(first.span.join(last.span));
-        }
-        let verbs = &self.declared.verbs;
-        let find_verb = |name: &str| {
-            let Found::One(index) = verbs.find(&self.module, name) else {
-                return None;
-            };
-            let verb = &verbs.entries[index].item;
-            let parameters = verb.parameters.iter().map(|it| it.name.as_str());
-            Some((&verb.body, parameters.collect()))
-        };
-        let mut own = Vec::new();
-        collect_own(&on.body, &mut own);
-        if !on.any
-            && set.is_some_and(|it| it.len() > 1)
-            && let varying = Varying::between_nodes(on)
-            && let Some(call) = own
-                .iter()
-                .find(|it| calls_saving_verb(&it.node, &varying, &find_verb))
-        {
-            self.warn_misleading(Misreading::SharedOutputFile, call.span);
-        }
-        let origin = match &on.nodes.node {
-            NodeExpression::Expression(written) => origin(written, &self.scope),
-            NodeExpression::Value(variable) => {
-                let binding = self.scope.get(&variable.name.node);
-                binding.and_then(|it| self.scope.origins.get(&it.span).copied())
-            }
-            _ => None,
-        };
-        if on.mode.as_ref().is_some_and(|it| it.node == Mode::InParallel) {
-            return;
-        }
-        let mut is_unsorted = false;
-        if let NodeExpression::Value(variable) = &on.nodes.node
-            && let binding = self.scope.get(&variable.name.node)
-            && (on.mode.is_some() || binding.is_some_and(|it| matches!(it.kind, Type::List(_))))
-        {
-            let is_given =
-                self.place.body == Body::Script && binding.is_some_and(|it| it.role == Role::Parameter);
-            if is_given || binding.is_none_or(|it| matches!(it.kind, Type::List(_))) {
-                let mut parameters = self.declared.parameters.iter().filter(|_| is_given);
-                let parameter = parameters.find(|it| it.name == variable.name.node);
-                let default = parameter.and_then(|it| self.words_of(it.default.as_ref()?));
-                let words = self.known_words(variable).or(default).unwrap_or_default();
-                is_unsorted = lists_unsorted_nodes(&words.join(","), self.inventory);
-            }
-            let is_measured = binding.is_some_and(|it| {
-                it.provenance == Provenance::Measured && it.kind == Type::List(Box::new(Type::String))
-            });
-            if is_measured && !self.is_built_in {
-                self.learned.serial_lists.insert(on.nodes.span);
-            }
-            if is_given {
-                let name = variable.name.node.clone();
-                self.learned.serial_parameters.push((name, on.nodes.span));
-            }
-        }
-        if matches!(origin, Some(Origin::Ordered(_))) || is_unsorted {
-            self.warn_misleading(Misreading::LostOrder, on.nodes.span);
-        }
-    }
-
-    /// Warns of a loop over a parameter that has lost the order in which it was given.
-    pub(super) fn judge_turns(&mut self, list: &Spanned<Expression>) {
-        super::lost_order::judge_ordered_use(self, list);
-        if let (Some(Origin::Ordered(sort)), false) = (origin(list, &self.scope), self.is_built_in) {
-            self.learned.serial_lists.insert(sort);
-        }
-        let Expression::Variable(variable) = &list.node else {
-            return;
-        };
-        let binding = self.scope.get(&variable.name.node);
-        let Some(parameter) = binding
-            .filter(|it| it.role == Role::Parameter && it.kind == Type::Nodes)
-            .map(|it| it.span)
-        else {
-            return;
-        };
-        // A verb's caller gets the warning.
-        self.scope.origins.insert(parameter, Origin::Looped);
-        if self.place.body == Body::Script {
-            self.warn_misleading(Misreading::ParameterOrder, list.span);
-        }
-    }
-
-    /// Warns of a `where`, `have` or `each` that asks the current node, and uses nothing of its item.
-    pub(super) fn judge_node_filter(&mut self, items: &Type, condition: &Spanned<Expression>) {
-        use Expression::{Call, Command, Name, Pipeline, Quantified, Succeeds};
-        let parts = find_all::<Expression>(condition);
-        // Among other items, a fact or `$node` may be meant for all, and an inner filter may name an outer column.
-        let is_nested = parts
-            .iter()
-            .any(|it| matches!(it, Pipeline { .. } | Quantified { .. }));
-        let has_command = parts.iter().any(|it| matches!(it, Command(_) | Succeeds(_)));
-        let is_text = matches!(&condition.node, Expression::Text(text) if text.parts.len() > 1);
-        if *items != Type::Nodes && !is_text && (is_nested || !has_command) {
-            return;
-        }
-        let asks = has_command
-            || parts.iter().any(|it| matches!(it, Call { .. } | Name(_)))
-            || find_all::<crate::syntax::Variable>(condition)
-                .iter()
-                .any(|it| it.name.node == "node");
-        if asks && !uses_row(condition, &|name| self.is_column(name)) {
-            self.warn_misleading(Misreading::FilterAsksOuterNode, condition.span);
         }
     }
 

@@ -1,37 +1,21 @@
 use super::checker::Checker;
-use super::error::misleading::Misreading;
 use super::error::{NameError, TypeError};
 use super::fit::name_type;
 use super::hints::READ_NUMBER;
 use super::listed_words::constant_text;
-use super::misleading_filters::{find_cut_version, report_filters};
-use super::number_origin::Origin;
-use super::numbers::{find_order, may_bring_order, origin, warn_of_ranking};
-use super::scope::Provenance;
-use super::text_parts::{note_conversion, note_destination};
-use super::traced_values::note_use;
-use super::value_flow::{Destination, Use};
+use super::number_origin::{find_order, may_bring_order, origin};
+use super::scope::Origin;
 use crate::diagnostic::Spanned;
 use crate::library::{FilterArguments, ParameterKind, filter_names, find_filter};
-use crate::syntax::{Arguments, CommandCall, Expression, FilterCall, FilterForm, On, TemplatePart, find_all};
+use crate::syntax::{Arguments, Expression, FilterCall, FilterForm, TemplatePart, find_all};
 use crate::value::{Column, Type, Value};
 
 impl Checker<'_, '_> {
     /// The type that comes out of `filters`.
     pub(super) fn pipeline(&mut self, kind: Type, filters: &[Spanned<FilterCall>]) -> Type {
-        let mut kind = kind;
-        for (index, filter) in filters.iter().enumerate() {
-            let has_lists =
-                matches!(&kind, Type::List(items) if matches!(**items, Type::List(_) | Type::Table(_)));
-            let follows_get = index > 0 && filters[index - 1].node.name.node == "get";
-            if has_lists && follows_get && filter.node.name.node == "count" {
-                self.warn_misleading(Misreading::CountOfLists, filter.span);
-            }
-            self.findings
-                .push_value(warn_of_ranking(&filters[..=index], &self.scope));
-            kind = self.filter(kind, filter);
-        }
-        kind
+        filters
+            .iter()
+            .fold(kind, |kind, filter| self.filter(kind, filter))
     }
 
     /// Notes a sorted list that goes where the checker cannot follow it, such as out of a block.
@@ -46,92 +30,21 @@ impl Checker<'_, '_> {
         if self.is_built_in {
             return;
         }
-        report_filters(filters, self.findings);
-        for filter in filters {
-            let (FilterForm::Plain(arguments), name) = (&filter.node.form, filter.node.name.node.as_str())
-            else {
-                continue;
-            };
-            let place = match name {
-                "join" | "split" | "pairs" => Use::Separator,
-                "section" => Use::Pattern,
-                _ => continue,
-            };
-            arguments
-                .positional
-                .iter()
-                .for_each(|it| note_use(self, place, it));
-        }
         let is_path = !find_all::<TemplatePart>(source).iter().any(
             |it| matches!(it, TemplatePart::Text(text) if text.contains(char::is_whitespace) || text.contains("://")),
         );
         if is_path && filters.iter().all(|it| it.node.name.node == "trim") {
             self.place_in_path(&source.node);
         }
-        if let Expression::Variable(list) = &source.node
-            && filters.iter().any(|it| it.node.name.node == "count")
-        {
-            self.scope.counted.insert(list.name.node.clone());
-        }
-        if let Some(at) = find_cut_version(source, filters) {
-            self.warn_misleading(Misreading::CutVersion, at);
-        }
         for (index, filter) in filters.iter().enumerate() {
-            match &filter.node.form {
-                FilterForm::Each(value) => note_destination(self, Destination::Screen, value.span),
-                _ if matches!(filter.node.name.node.as_str(), "first" | "last") => {
-                    let sort = find_order(source, &filters[..index], &self.scope);
-                    let is_reversed = index > 0 && filters[index - 1].node.name.node == "reverse";
-                    let picks_last = (filter.node.name.node == "last") != is_reversed;
-                    self.learned.picking_sorts.extend(sort.map(|it| (it, picks_last)));
-                    self.learned.picks_from_any_sort |=
-                        sort.is_none() && may_bring_order(source, &self.scope);
-                }
-                FilterForm::Plain(arguments) if index == 0 && filter.node.name.node == "join" => {
-                    let is_path = arguments
-                        .positional
-                        .iter()
-                        .any(|it| constant_text(&it.node).as_deref() == Some("/"));
-                    if !is_path {
-                        continue;
-                    }
-                    super::removed_paths::note_joined(self, source);
-                    let Expression::List(items) = &source.node else {
-                        continue;
-                    };
-                    let is_measured = |it: &&Spanned<Expression>| matches!(&it.node, Expression::Variable(it) if self.provenance(it) == Provenance::Measured);
-                    if let Some(item) = items.iter().find(is_measured) {
-                        self.warn_misleading(Misreading::EmptyInJoinedPath, item.span);
-                    }
-                }
-                _ => {}
+            if !matches!(filter.node.name.node.as_str(), "first" | "last") {
+                continue;
             }
-        }
-    }
-
-    /// Warns of a fact of the current node that `each` seems to measure for every item.
-    fn judge_shared_facts(&mut self, value: &Spanned<Expression>) {
-        if self.is_built_in || !find_all::<On>(value).is_empty() {
-            return;
-        }
-        let asks_own_node = |it: &&Spanned<Expression>| {
-            let name = match &it.node {
-                Expression::Name(name) if !self.is_column(name) => name,
-                Expression::Call { name, arguments } if arguments.is_empty() => &name.node,
-                _ => return false,
-            };
-            let fact = self.declared.facts.get(&self.module, name);
-            fact.is_some_and(|fact| {
-                find_all::<On>(&fact.item.body).is_empty()
-                    && !find_all::<CommandCall>(&fact.item.body).is_empty()
-            })
-        };
-        if let Some(name) = find_all::<Spanned<Expression>>(value)
-            .into_iter()
-            .chain([value])
-            .find(asks_own_node)
-        {
-            self.warn_misleading(Misreading::SharedProbe, name.span);
+            let sort = find_order(source, &filters[..index], &self.scope);
+            let is_reversed = index > 0 && filters[index - 1].node.name.node == "reverse";
+            let picks_last = (filter.node.name.node == "last") != is_reversed;
+            self.learned.picking_sorts.extend(sort.map(|it| (it, picks_last)));
+            self.learned.picks_from_any_sort |= sort.is_none() && may_bring_order(source, &self.scope);
         }
     }
 
@@ -147,8 +60,6 @@ impl Checker<'_, '_> {
                     );
                 }
                 self.condition(condition);
-                self.judge_row_names(condition);
-                self.judge_node_filter(&kind, condition);
                 self.rows.pop();
                 self.scope.close(mark);
                 kind
@@ -163,11 +74,6 @@ impl Checker<'_, '_> {
                     );
                 }
                 let item = self.infer(value);
-                self.judge_shared_facts(value);
-                self.judge_key_names(value);
-                if matches!(value.node, Expression::Text(_)) {
-                    self.judge_node_filter(&kind, value);
-                }
                 self.place_in_path(&value.node);
                 self.rows.pop();
                 self.scope.close(mark);
@@ -188,13 +94,7 @@ impl Checker<'_, '_> {
                     self.ask_filter(&kind, call, &arguments)
                 }
             }
-            FilterForm::Plain(arguments) => {
-                if name.node == "join" {
-                    let item = if let Type::List(item) = &kind { item } else { &kind };
-                    note_conversion(self, call.span, item, &Type::String);
-                }
-                self.plain_filter(kind, call, arguments)
-            }
+            FilterForm::Plain(arguments) => self.plain_filter(kind, call, arguments),
         }
     }
 
@@ -345,12 +245,7 @@ impl Checker<'_, '_> {
             other => other,
         };
         match (filter.gives)(flows_in, arguments) {
-            Ok(kind) => {
-                if name.node == "sum" && matches!(kind, Type::Size | Type::Duration) {
-                    self.scope.origins.insert(name.span, Origin::ComputedUnit);
-                }
-                kind
-            }
+            Ok(kind) => kind,
             Err(why) => {
                 let why = why.replace(
                     &format!("not {flows_in}"),

@@ -52,56 +52,32 @@ pub struct Program {
     pub(crate) placements: BTreeMap<Span, Placement>,
     /// Those of them at which a parameter of the script stands.
     pub(super) placed_parameters: Vec<(String, Span)>,
+    /// Where such a parameter must not be empty.
+    pub(super) path_parameters: Vec<(String, Span)>,
     /// Each `sort` whose order decides which item a later `first` or `last` takes, and whether that is the last.
     pub(crate) picking_sorts: BTreeSet<(Span, bool)>,
     /// The values that a line of a session names.
     pub(crate) named_values: super::scope::KnownValues,
     /// The lists that may turn out to be one JSON object, each with the fields that are read from its items.
     pub(crate) item_fields: BTreeMap<Span, Vec<String>>,
-    /// The values in texts that may not be a whole row, which would be written as `name value`.
-    pub(crate) rowless: BTreeSet<Span>,
     /// The variables that a command gets as several words or without quotes, by the place of their names.
     pub(crate) word_types: BTreeMap<Span, Type>,
     /// The types of the values of the user's `let`s and `for`s, by their places.
     pub(crate) value_types: BTreeMap<Span, Type>,
-    /// The values from JSON that become a `string` on their way to a host, each as it is written.
-    pub(crate) conversions: BTreeMap<Span, String>,
     /// The measured texts that name a file, and so are unknown if they have several lines.
     pub(crate) one_line: BTreeSet<Span>,
     /// The filters for which a row of unknown cells, or an empty last line, may or may not be a record.
     pub(crate) doubts_rows: BTreeSet<Span>,
-    /// The fields of a `match` that must keep their zeros, each with a pattern that finds one.
-    pub(crate) rebuilt_numbers: BTreeMap<Span, Vec<(String, String)>>,
-    /// The measured lists of names that an `on` takes serially, and the sorts that a `for` follows.
-    pub(crate) serial_lists: BTreeSet<Span>,
-    /// The checker reads no files, so its caller judges these.
-    pub(crate) script_files: Vec<super::script_files::ScriptFile>,
     /// The operators of the comparisons that fail the run unless their sides differ.
     pub(crate) refusals: BTreeSet<Span>,
     /// Those of them behind a guard, which unreadable text must not pass.
     pub(crate) required_differences: BTreeSet<Span>,
     /// The operands that name the one item which a loop spares.
     pub(crate) exceptions: BTreeSet<Span>,
-    /// The same, also for several items, in a loop that removes the others.
-    pub(crate) spared_files: BTreeSet<Span>,
     /// The measured texts that are unknown if they are empty.
     pub(crate) nonempty: BTreeMap<Span, (EmptyMeaning, String)>,
-    /// Where a parameter names a file for `rm` and its like.
-    pub(super) file_parameters: Vec<(String, Span)>,
     /// The inventory variables that are compared as a number or a boolean, by the place of their names.
     pub(crate) typed_variables: BTreeMap<Span, Type>,
-    /// The places of the parameters of type `string`, where a given text may be meant as several arguments.
-    pub(super) word_parameters: Vec<(String, Span, Placement)>,
-    /// The parameters whose nodes an `on` takes one after another.
-    pub(super) serial_parameters: Vec<(String, Span)>,
-    /// The places that would misread some values of a parameter.
-    pub(super) traced_parameters: Vec<(String, super::value_flow::Use, Span)>,
-    /// Where a parameter of type `command` is read by two shells.
-    pub(super) relayed_parameters: Vec<(String, Span)>,
-    /// Parameters of type `command` with each place where they run.
-    pub(super) command_parameters: Vec<(String, Span, super::command_use::CommandUse)>,
-    /// Where such a parameter is a word of a command, and whether an empty one would name a whole folder.
-    pub(super) path_parameters: Vec<(String, Span, bool)>,
     /// The `run` steps that affect services, or may with the values of parameters.
     pub(super) commands: BTreeMap<Span, super::impact::KnownCommand>,
     pub(super) opacity: BTreeMap<Span, Option<crate::shell::Opacity>>,
@@ -180,8 +156,6 @@ pub(crate) enum EmptyMeaning {
     NamesNoLeader,
     ExcludesNobody,
     SparesNothing,
-    /// A part of a name, a pattern or a program of `sed` that a command gets later.
-    WidensText,
     MatchesEverything,
     KeepsDefault,
     NamesAnotherFile,
@@ -198,7 +172,6 @@ impl EmptyMeaning {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
             EmptyMeaning::NamesNoLeader => crate::messages::no_leader_named(&name),
             EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
-            EmptyMeaning::WidensText => crate::messages::empty_in_text(&name.trim_matches('`')),
             EmptyMeaning::SparesNothing => crate::messages::empty_exception(&name),
             EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
             EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),
@@ -207,17 +180,6 @@ impl EmptyMeaning {
 }
 
 impl Program {
-    /// Whether an operand names what a loop spares.
-    pub(crate) fn spares(&self, operand: Span) -> bool {
-        self.exceptions.contains(&operand) || self.spared_files.contains(&operand)
-    }
-
-    /// Whether a value from JSON stands where a list would lose its brackets.
-    pub(crate) fn takes_no_list(&self, template: &Template, variable: &Variable, at: Span) -> bool {
-        let may_be_array = self.placements.get(&at).is_some_and(|it| it.may_be_array);
-        (may_be_array || !variable.fields.is_empty()) && template.follows_colon(at)
-    }
-
     /// How many keys of a sort need an unambiguous order, because only one end is used. Alphabetical order may break a
     /// tie in favour of the lowest name, but not of the highest: `r-9` sorts after `r-10`.
     pub(crate) fn picking_keys(&self, sort: Span, keys: &[(Spanned<String>, bool)]) -> usize {

@@ -1,11 +1,8 @@
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::argument_flow::ArgumentFlow;
-use super::number_origin::{Edge, EdgeValue, Origin};
-use super::value_flow::{Content, ProgramText};
 use crate::diagnostic::Span;
-use crate::syntax::{Template, Variable};
 use crate::value::Type;
 
 /// A name that a script gives to a value.
@@ -23,20 +20,10 @@ pub(super) struct Binding {
     /// Of a parameter: its default, where that is a text.
     pub(super) default: Option<String>,
     pub(super) provenance: Provenance,
-    pub(super) given: Vec<GivenPart>,
-    /// Whether it is made of a written text with a backslash that `echo` may read.
-    pub(super) has_escape: bool,
-    /// The texts that it has on the nodes or by default, if it is or lists another variable.
-    pub(super) known_texts: Vec<String>,
     /// Whether the author expects it to be empty at times: that is its default, or the runbook tests for it.
     pub(super) may_be_empty: bool,
     /// Where the innermost loop is written whose item has gone into it.
     pub(super) turn: Option<Span>,
-    /// Whether it has the names that `ls` or `find` has printed.
-    pub(super) is_listed: bool,
-    /// The text that it is made of.
-    pub(super) template: Option<Arc<Template>>,
-    pub(super) edges: Vec<(Edge, EdgeValue)>,
 }
 
 impl Binding {
@@ -52,14 +39,8 @@ impl Binding {
             text: None,
             default: None,
             provenance: Provenance::Measured,
-            given: Vec::new(),
-            has_escape: false,
-            known_texts: Vec::new(),
             may_be_empty: false,
             turn: None,
-            is_listed: false,
-            template: None,
-            edges: Vec::new(),
         }
     }
 }
@@ -69,41 +50,9 @@ impl Binding {
 pub(crate) struct KnownValue {
     pub(super) binding: Binding,
     pub(super) origin: Option<Origin>,
-    pub(super) is_table: bool,
-    pub(super) texts: Vec<ProgramText>,
-    pub(super) contents: Vec<Content>,
-}
-
-impl KnownValue {
-    /// The same once its line has run, and so shows which of the values in it are empty.
-    pub(crate) fn settled(&self, is_empty: impl Fn(&str) -> bool) -> KnownValue {
-        let mut known = self.clone();
-        known
-            .binding
-            .edges
-            .retain_mut(|(_, value)| match std::mem::replace(value, EdgeValue::Empty) {
-                EdgeValue::Measured(variable, _) | EdgeValue::Unmeasured(variable) => {
-                    is_empty(&variable.full_name())
-                }
-                EdgeValue::Passed(_) => false,
-                EdgeValue::Empty => true,
-            });
-        known
-    }
 }
 
 pub(crate) type KnownValues = HashMap<String, KnownValue>;
-
-/// A parameter inside a value.
-#[derive(Debug, Clone)]
-pub(super) struct GivenPart {
-    pub(super) name: String,
-    pub(super) may_be_empty: bool,
-    pub(super) is_first: bool,
-    pub(super) is_whole: bool,
-    /// Whether it came through a row, whose other cells the value may be instead.
-    pub(super) is_cell: bool,
-}
 
 /// Where a value comes from. The author has seen what is written, and nobody has seen what is measured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,6 +63,23 @@ pub(super) enum Provenance {
     Given,
     /// By a host, or by whoever calls a verb.
     Measured,
+}
+
+/// What the checker knows of a value beyond its type.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// A division that drops its remainder.
+    Quotient,
+    /// A literal with one dot.
+    Untyped,
+    /// A part of a date that is already reported.
+    Date,
+    /// An inventory variable that is given as `mode=`.
+    Mode,
+    /// A list whose order the filter at this place has chosen.
+    Ordered(Span),
+    /// A value of a block, fact or sum, which may have been sorted there.
+    Passed,
 }
 
 /// What gives a name.
@@ -148,20 +114,6 @@ pub(super) struct Scope {
     loops: usize,
     /// What is known of numbers beyond their types, by the place of an operator or of a name.
     pub(super) origins: HashMap<Span, Origin>,
-    /// The columns of a `row` that hold a division without its remainder, and whether it may be a share below 1.
-    pub(super) quotient_columns: HashMap<String, bool>,
-    /// The columns of a `row` whose unit quorate chooses.
-    pub(super) computed_columns: HashSet<String>,
-    /// The facts whose value is a rounded share, or a size or duration with a unit of quorate's choice.
-    pub(super) fact_origins: HashMap<String, Origin>,
-    /// The lists that the runbook has counted, and so may know to be empty.
-    pub(super) counted: HashSet<String>,
-    /// The values and facts that the runbook has compared with a set or a written word.
-    pub(super) looked_up: HashSet<String>,
-    /// The values that an `if` or a `require` has shown not to be empty here, by their full names.
-    pub(super) filled: Vec<String>,
-    /// The names of tables from `columns` and `csv`, whose type only the run knows.
-    pub(super) read_tables: HashSet<Span>,
     pub(super) flow: ArgumentFlow,
 }
 
@@ -170,7 +122,6 @@ impl Scope {
     pub(super) fn clear(&mut self) {
         *self = Scope {
             origins: std::mem::take(&mut self.origins),
-            fact_origins: std::mem::take(&mut self.fact_origins),
             flow: std::mem::take(&mut self.flow),
             ..Scope::default()
         };
@@ -230,13 +181,6 @@ impl Scope {
         if let Some(binding) = self.get_mut(name) {
             binding.text = text;
         }
-    }
-
-    pub(super) fn is_table(&self, variable: &Variable) -> bool {
-        let binding = self
-            .get(&variable.name.node)
-            .filter(|_| variable.fields.is_empty());
-        binding.is_some_and(|it| matches!(it.kind, Type::Table(_)) || self.read_tables.contains(&it.span))
     }
 
     /// Whether a loop is around.

@@ -2,8 +2,7 @@ use std::time::Duration;
 
 use super::checker::{Body, Checker, NodeInHand};
 use super::command_findings::Purpose;
-use super::denied::{ends_block, goes_on_after_no};
-use super::empty_values::filled_if;
+use super::denied::goes_on_after_no;
 use super::error::{EffectError, NameError, NodeError, TypeError};
 use super::listed_words::constant_text;
 use super::scope::Role;
@@ -17,11 +16,10 @@ use crate::value::Type;
 impl Checker<'_, '_> {
     /// Walks a block; what it names is forgotten at its end.
     pub(super) fn block(&mut self, body: &Block) {
-        let (mark, filled) = (self.scope.mark(), self.scope.filled.len());
+        let mark = self.scope.mark();
         for statement in body {
             self.statement(statement);
         }
-        self.scope.filled.truncate(filled);
         self.close(mark);
     }
 
@@ -99,12 +97,12 @@ impl Checker<'_, '_> {
                 self.pass_on_order(value);
             }
             Statement::Let { name, value } => {
-                let kind = self.infer_named(value, self.denied.contains(&name.node));
+                let kind = self.infer_named(value);
                 let words = self.words_of(value);
                 self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
                 self.scope.know(&name.node, constant_text(&value.node));
-                super::numbers::remember(name, value, &mut self.scope);
+                super::number_origin::remember(name, value, &mut self.scope);
             }
             Statement::Verb(call) => {
                 self.verb_call(call, at);
@@ -144,20 +142,16 @@ impl Checker<'_, '_> {
                 otherwise,
             } => {
                 let passes = goes_on_after_no(body, otherwise.as_ref());
-                let outer = std::mem::replace(&mut self.usage.accepts_no, passes);
+                let outer = std::mem::replace(&mut self.accepts_no, passes);
                 self.condition(condition);
-                self.usage.accepts_no = outer;
-                self.branches(&condition.node, body, otherwise.as_ref());
+                self.accepts_no = outer;
+                self.branches(body, otherwise.as_ref());
             }
             Statement::For { name, list, body } => {
                 self.for_loop(name, list, body, at);
-                self.judge_turns(list);
             }
             Statement::Require { test, otherwise } => {
                 self.test(test);
-                if let Test::Condition(condition) = &test.node {
-                    self.scope.filled.extend(filled_if(&condition.node, true));
-                }
                 otherwise.iter().for_each(|text| self.text(text, "the message"));
             }
             Statement::Wait {
@@ -170,9 +164,6 @@ impl Checker<'_, '_> {
             } => {
                 self.duration(Some(limit), "the time limit after `wait up to`");
                 self.test(test);
-                if holding.is_some() {
-                    super::lost_steady::judge_holds(self, test);
-                }
                 as_long_as.iter().for_each(|test| self.test(test));
                 self.duration(holding.as_ref(), "`holding`");
                 self.wait_can_end(limit, holding.as_ref());
@@ -193,20 +184,13 @@ impl Checker<'_, '_> {
     }
 
     /// Both branches of an `if`: of their questions only one side's are asked.
-    fn branches(&mut self, condition: &Expression, body: &Block, otherwise: Option<&Block>) {
+    fn branches(&mut self, body: &Block, otherwise: Option<&Block>) {
         let before = self.learned.questions.clone();
-        let filled = self.scope.filled.len();
-        self.scope.filled.extend(filled_if(condition, true));
         self.block(body);
-        self.scope.filled.truncate(filled);
-        self.scope.filled.extend(filled_if(condition, false));
         if let Some(otherwise) = otherwise {
             let first = std::mem::replace(&mut self.learned.questions, before);
             self.block(otherwise);
             self.learned.questions.extend(first);
-        }
-        if !ends_block(body) {
-            self.scope.filled.truncate(filled);
         }
     }
 
@@ -308,7 +292,7 @@ impl Checker<'_, '_> {
     }
 
     fn for_loop(&mut self, name: &Spanned<String>, list: &Written, body: &Block, at: Span) {
-        let kind = self.infer_named(list, false);
+        let kind = self.infer_named(list);
         super::item_fields::note_item_fields(self, &kind, list.span, body);
         let words = self.words_of(list);
         if words.as_ref().is_some_and(|words| words.is_empty()) {
@@ -362,7 +346,9 @@ impl Checker<'_, '_> {
                 at: on.nodes.span,
             });
         }
-        self.judge_on(on, set.as_ref());
+        if !self.is_built_in {
+            super::lints::report_on(on, set.as_ref(), self.inventory, self.findings);
+        }
         if let Some(mode) = &on.mode {
             self.mode(mode);
         }

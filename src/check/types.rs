@@ -1,17 +1,13 @@
 use super::checker::{Checker, NodeInHand, RowNames};
 use super::command_findings::Purpose;
-use super::empty_values::note_sed_address;
-use super::error::lost::ShellWarning;
-use super::error::misleading::Misreading;
 use super::error::{CommandError, TypeError};
 use super::findings::list_names;
 use super::fit::{fits, name_type, show_type};
+use super::lints::ShellWarning;
 use super::listed_words::constant_text;
-use super::misleading_shell::has_expansion;
 use super::scope::Provenance;
-use super::text_parts::{note_conversion, note_parts};
-use crate::diagnostic::{Span, Spanned, nearest};
-use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart, Variable};
+use crate::diagnostic::{Span, Spanned};
+use crate::syntax::{Arguments, Block, Expression, On, Quoting, Statement, Template, TemplatePart};
 use crate::value::{Column, Placement, Type, Value};
 
 impl Checker<'_, '_> {
@@ -41,7 +37,6 @@ impl Checker<'_, '_> {
                 for (name, cell) in cells {
                     columns.push(Column::new(name.node.to_lowercase(), self.infer(cell)));
                     self.place_in_path(&cell.node);
-                    super::numbers::remember_column(&name.node, cell, &mut self.scope);
                 }
                 Type::Row(columns)
             }
@@ -65,12 +60,6 @@ impl Checker<'_, '_> {
             Expression::Pipeline { source, filters } => {
                 self.judge_pipeline(source, filters);
                 let kind = self.infer(source);
-                if filters
-                    .first()
-                    .is_some_and(|it| ["first", "last"].contains(&it.node.name.node.as_str()))
-                {
-                    super::lost_order::judge_ordered_use(self, source);
-                }
                 self.pipeline(kind, filters)
             }
             Expression::On(on) => self.on_value(on, at),
@@ -85,18 +74,18 @@ impl Checker<'_, '_> {
 
     /// The type of an expression. With `is_denied`, its no counts as a yes.
     pub(super) fn infer_denied(&mut self, written: &Spanned<Expression>, is_denied: bool) -> Type {
-        self.usage.accepts_no ^= is_denied;
+        self.accepts_no ^= is_denied;
         let kind = self.infer(written);
-        self.usage.accepts_no ^= is_denied;
+        self.accepts_no ^= is_denied;
         kind
     }
 
     fn truth(&mut self, written: &Spanned<Expression>) -> Type {
         match &written.node {
             Expression::Not(inner) => {
-                self.usage.accepts_no = !self.usage.accepts_no;
+                self.accepts_no = !self.accepts_no;
                 self.condition(inner);
-                self.usage.accepts_no = !self.usage.accepts_no;
+                self.accepts_no = !self.accepts_no;
             }
             Expression::And(left, right) | Expression::Or(left, right) => {
                 self.condition(left);
@@ -122,9 +111,6 @@ impl Checker<'_, '_> {
 
     /// Sees to it that an expression is a condition.
     pub(super) fn condition(&mut self, written: &Spanned<Expression>) {
-        if let Some(at) = super::misleading::find_absorbed_or(&written.node) {
-            self.warn_misleading(Misreading::OrAsDefault, at);
-        }
         let kind = self.infer(written);
         if !matches!(kind, Type::Truth | Type::Bool | Type::Any) {
             let help = match &kind {
@@ -148,7 +134,7 @@ impl Checker<'_, '_> {
     pub(super) fn expect(&mut self, written: &Spanned<Expression>, wanted: &Type, what: &str) -> Type {
         let at = written.span;
         match (&written.node, wanted) {
-            (Expression::Group(inner), _) => return self.expect_inner(inner, wanted, what),
+            (Expression::Group(inner), _) => return self.expect(inner, wanted, what),
             (Expression::Text(template), Type::Command) => {
                 let is_look = self.is_asked || self.place.body.only_looks();
                 let purpose = if is_look {
@@ -157,7 +143,6 @@ impl Checker<'_, '_> {
                     Purpose::Act
                 };
                 self.command_text(template, purpose, at);
-                super::passed_command::refuse_backslashes(self, template);
                 return Type::Command;
             }
             (Expression::Word(_) | Expression::Text(_), _) => {
@@ -174,7 +159,7 @@ impl Checker<'_, '_> {
             }
             (Expression::List(items), Type::List(inner)) => {
                 items.iter().for_each(|item| {
-                    self.expect_inner(item, inner, what);
+                    self.expect(item, inner, what);
                 });
                 return wanted.clone();
             }
@@ -199,26 +184,18 @@ impl Checker<'_, '_> {
                 } else if !fits(&kind, wanted) {
                     self.wrong_type(what, &show_type(wanted), &kind, at, help_for(&kind, wanted));
                 }
-                note_conversion(self, at, &kind, wanted);
                 return kind;
             }
             _ => {}
         }
         let kind = self.infer(written);
-        note_conversion(self, at, &kind, wanted);
-        self.findings
-            .push_value(super::numbers::warn_of_quotient(written, wanted, &self.scope));
+        self.findings.push_value(super::lints::numbers::warn_of_quotient(
+            written,
+            wanted,
+            &self.scope,
+        ));
         if !fits(&kind, wanted) && kind != Type::Secret {
             self.wrong_type(what, &show_type(wanted), &kind, at, help_for(&kind, wanted));
-        }
-        kind
-    }
-
-    /// The same for what stands in brackets.
-    fn expect_inner(&mut self, written: &Spanned<Expression>, wanted: &Type, what: &str) -> Type {
-        let kind = self.expect(written, wanted, what);
-        if *wanted == Type::Command {
-            super::passed_command::keep_unquoted(self, written);
         }
         kind
     }
@@ -327,43 +304,18 @@ impl Checker<'_, '_> {
                 Some(Type::Node) => self.inventory.variable_names().any(|known| known == field),
                 _ => false,
             };
-            if has_field && variable.fields.is_empty() && template.quoting == Quoting::Bare {
-                self.warn_misleading(Misreading::FieldInWord, first.span.join(second.span));
-            } else if has_field && variable.fields.is_empty() {
+            if has_field && variable.fields.is_empty() && template.quoting != Quoting::Bare {
                 self.findings.push(CommandError::FieldInText {
                     name: name.clone(),
                     field: field.to_owned(),
                     at: Span::new(first.span.start, second.span.start + 1 + field.len() as u32),
                 });
-            } else if first.span.end - first.span.start != name.len() as u32 + 1 {
-                // Braces show where the name ends.
-                continue;
-            } else if kind == Some(&Type::Node)
-                && (["address", "name"].contains(&field)
-                    || nearest(field, self.inventory.variable_names()).is_some())
-            {
-                self.warn_misleading(Misreading::MistypedField, first.span.join(second.span));
-            } else if kind == Some(&Type::String) && self.may_mean_node_variable(variable, field) {
-                self.warn_misleading(Misreading::FieldOfText, first.span.join(second.span));
             }
         }
     }
 
-    /// Whether a text is known to name a node that has this variable, or the variable differs between the nodes.
-    fn may_mean_node_variable(&self, text: &Variable, field: &str) -> bool {
-        let inventory = self.inventory;
-        if !inventory.variable_names().any(|known| known == field) {
-            return false;
-        }
-        let mut values = inventory.nodes().map(|it| inventory.variable(&it.name, field));
-        let first = values.next().flatten();
-        values.any(|it| it != first) || self.texts_of(text).iter().any(|it| inventory.node(it).is_some())
-    }
-
     /// Looks at the values in a text.
     pub(super) fn template(&mut self, template: &Template) {
-        super::input_programs::note_text(self, template);
-        note_parts(self, template);
         self.find_fields(template);
         for part in &template.parts {
             let TemplatePart::Variable(variable) = &part.node else {
@@ -384,34 +336,20 @@ impl Checker<'_, '_> {
         let (Expression::Text(template), false) = (written, self.is_built_in) else {
             return;
         };
-        if has_expansion(&template.with_placeholder("x"))
-            && let Some(part) = template.parts.first()
-        {
-            self.warn_misleading(Misreading::QuotedExpansion, part.span);
-        }
         let text_at = |index: usize| match template.parts.get(index).map(|it| &it.node) {
             Some(TemplatePart::Text(text)) => text.as_str(),
             _ => "",
         };
         let is_word = !(0..template.parts.len()).any(|index| text_at(index).contains(char::is_whitespace));
-        if let Some(at) = super::misleading::find_table(written, &self.scope)
-            && is_word
-            && template.parts.len() > 1
-        {
-            self.warn_misleading(Misreading::TableAsText, at);
-        }
-        note_sed_address(self, template);
-        super::removed_paths::note_text(self, template);
-        let signs: &[char] = if is_word { &['/', '*'] } else { &['/'] };
         for (index, part) in template.parts.iter().enumerate() {
             let TemplatePart::Variable(variable) = &part.node else {
                 continue;
             };
             let (before, after) = (text_at(index.wrapping_sub(1)), text_at(index + 1));
-            let touches_folder = before.ends_with(signs) || after.starts_with(signs);
+            let touches_folder = before.ends_with(['/', '*']) || after.starts_with(['/', '*']);
             let is_measured = self.provenance(variable) == Provenance::Measured;
             if touches_folder && is_word && !text_at(0).contains("://") {
-                self.note_given(variable, part.span, true, false);
+                self.warn_if_empty(variable, part.span);
             }
             let kind = self.scope.get(&variable.name.node).map(|it| &it.kind);
             let is_item =
@@ -427,28 +365,22 @@ impl Checker<'_, '_> {
             }
             let placement = Placement {
                 is_joined: is_joined && is_measured,
-                needs_text: is_measured && touches_folder,
-                touches_value: is_measured && template.values_beside(part.span) != [None, None],
-                needs_bare_line: is_measured && is_word && !(before.is_empty() && after.is_empty()),
+                // A text with blanks may be the contents of a file, which have several lines.
+                needs_text: is_measured && touches_folder && is_word,
                 ..Placement::default()
             };
-            self.keep_placement(variable, part.span, placement);
+            if placement != Placement::default() {
+                self.keep_placement(variable, part.span, placement);
+            }
         }
     }
 
     fn list(&mut self, items: &[Spanned<Expression>]) -> Type {
-        let (mut kind, mut inner_lists): (Option<Type>, _) = (None, Vec::new());
+        let mut kind: Option<Type> = None;
         for item in items {
             self.place_in_path(&item.node);
             let item = match self.infer(item) {
-                Type::List(inner) => {
-                    inner_lists.push(item.span);
-                    *inner
-                }
-                Type::Nodes if items.iter().any(|it| constant_text(&it.node).is_some()) => {
-                    inner_lists.push(item.span);
-                    Type::Nodes
-                }
+                Type::List(inner) => *inner,
                 other => other,
             };
             kind = Some(match kind {
@@ -456,12 +388,6 @@ impl Checker<'_, '_> {
                 Some(known) if known == item => known,
                 Some(_) => Type::Any,
             });
-        }
-        // If every item is a list in brackets or parentheses, the nesting is intentional.
-        let is_meant = inner_lists.len() == items.len()
-            && !items.iter().any(|it| matches!(it.node, Expression::Variable(_)));
-        if let Some(at) = inner_lists.first().filter(|_| !is_meant && !self.is_built_in) {
-            self.warn_misleading(Misreading::NestedList, *at);
         }
         Type::List(Box::new(kind.unwrap_or(Type::Any)))
     }
@@ -487,9 +413,7 @@ impl Checker<'_, '_> {
         self.need_node("`succeeds`", at);
         match arguments.positional.first() {
             Some(command) => {
-                self.usage.is_test = true;
                 self.command_value(command, Purpose::Look("`succeeds`"));
-                self.usage.is_test = false;
             }
             None => self.findings.push(TypeError::MissingArgument {
                 what: "`succeeds`".to_owned(),
@@ -502,12 +426,6 @@ impl Checker<'_, '_> {
         }
         let known = [("no", Type::List(Box::new(Type::Int))), ("limit", Type::Duration)];
         self.named_arguments("`succeeds`", &arguments.named, &known);
-        for (_, statuses) in arguments.named.iter().filter(|(name, _)| name.node == "no") {
-            let written = self.declared.hints.text_at(statuses.span).unwrap_or_default();
-            if written.split(['[', ' ', ']']).any(|it| it == "0") {
-                self.warn_misleading(Misreading::ZeroAsNo, statuses.span);
-            }
-        }
     }
 
     fn on_value(&mut self, on: &On, at: Span) -> Type {
@@ -547,7 +465,6 @@ impl Checker<'_, '_> {
                     let kind = self.infer(value);
                     self.place_in_path(&value.node);
                     self.pass_on_order(value);
-                    super::traced_values::note_source(self, value.span, value);
                     kind
                 }
                 Statement::Command(call) if is_last => {

@@ -19,7 +19,7 @@ use crate::report::NodeAnswers;
 use crate::run::RunEnvironment;
 use crate::run::RunOptions;
 use crate::shell::{
-    CommandText, Opacity, find_disruptions, has_lossy_pipe, may_disturb_host, opacity, read_command,
+    CommandText, Opacity, find_disruptions, has_checked_pipe, may_disturb_host, opacity, read_command,
     reads_program,
 };
 use crate::transport::{Answers, PIPED_INPUT};
@@ -90,7 +90,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
         return act(flags, runbook, opened, (&pipes, nodes), color);
     }
     // As with ssh, a pipe has the status of its last part here. Nobody reads the output that goes to a file.
-    if (pipes.is_streaming() || flags.output.is_some()) && has_lossy_pipe(&flags.command.join(" ")) {
+    if (pipes.is_streaming() || flags.output.is_some()) && has_checked_pipe(&flags.command.join(" ")) {
         say(
             "warning: only the last part of this pipe can fail the command; to check all, begin with `set -o pipefail;`\n",
         );

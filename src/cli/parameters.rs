@@ -122,7 +122,7 @@ pub(super) fn ask_for_missing(
     for parameter in missing {
         let read = |question: &str| {
             say(question);
-            read_line(parameter.kind == Type::Secret)
+            read_line(parameter.kind == Type::Secret || inventory.secrets().is_secret_name(&parameter.name))
         };
         let value = ask_for_value(parameter, inventory, read, |why| say(&format!("{why}\n")));
         given.insert(parameter.name.clone(), value.map_err(Stop::Usage)?);

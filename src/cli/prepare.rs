@@ -119,7 +119,7 @@ pub(super) fn prepare_plan(
     if request.becomes {
         project.become_root();
     }
-    project.keep_plain_pipes(request.overrides.iter().chain(request.former_overrides));
+    project.leave_commands_unchecked(request.overrides.iter().chain(request.former_overrides));
     let inventory = project.inventory().clone();
     let limit = request
         .limit
@@ -160,7 +160,9 @@ pub(super) fn prepare_plan(
     let mut problems = project.check_given_within(&given, limit.as_ref());
     dropped.extend(drop_overridden(&mut problems, &overrides));
     has_risks |= is_risk(&problems);
-    check_overrides(&new_overrides, &dropped, project.program().unwrap_or(&program))?;
+    for warning in check_overrides(&new_overrides, &dropped, project.program().unwrap_or(&program))? {
+        say(&format!("{warning}\n"));
+    }
     say(&project.render(&problems, style));
     if problems.has_errors() || project.program().is_none() {
         return Err(Stop::Reported(Exit::NotChecked));

@@ -53,6 +53,17 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let (project, plan) = (prepared.project, prepared.plan);
     return_to_folder(&interrupted, &plan);
     let changes = interrupted.changes(&project);
+    // The journal lacks them, and a default is not the value with which the run began.
+    if let Some(name) = interrupted
+        .opening()
+        .secrets
+        .iter()
+        .find(|name| !prepared.given.contains_key(*name))
+    {
+        return Err(Stop::Usage(format!(
+            "the journal keeps no secret, so give it again: --set {name}=@FILE"
+        )));
+    }
     let step_names = interrupted.step_names(&project, &plan, &prepared.given);
     let mut may_repeat = false;
     if !changes.told.is_empty() {

@@ -2,7 +2,6 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::inline::{called_verbs, cases, with_early_undos, write_out};
 use super::line::{Line, declared_name, lines_of};
 use super::names::find_rebound;
 use super::pairing::{count_before, find_moved, pair_lines};
@@ -10,7 +9,7 @@ use super::usage::Usage;
 use super::version::{File, Version};
 use super::weakening::{Judge, NOT_UNDERSTOOD, Purpose};
 use crate::diagnostic::Span;
-use crate::syntax::{Block, Declaration, Expression, Statement};
+use crate::syntax::{Declaration, Expression, Statement};
 
 /// One difference between two versions.
 #[derive(Default)]
@@ -55,55 +54,7 @@ pub(crate) fn compare_versions(old: &Version, new: &Version) -> Vec<Change> {
         let reason = "The module is no longer loaded, so its services and rules do not apply.";
         comparison.whole_file(file, true, reason);
     }
-    let mut changes = comparison.finish();
-    let is_of_steps = |change: &Change| {
-        let before = change.old.iter().map(|at| (old, new, *at));
-        let sides = Vec::from_iter(before.chain(change.new.map(|at| (new, old, at))));
-        let in_steps = sides.iter().filter(|(own, _, at)| own.is_in_steps(*at)).count();
-        let in_verbs = sides
-            .iter()
-            .filter(|(own, other, at)| own.is_in_own_verb(*at, other));
-        change.weakens && in_steps > 0 && in_steps + in_verbs.count() == sides.len()
-    };
-    if changes.iter().any(is_of_steps) && only_moves_steps(&usages, [old, new]) {
-        for change in changes.iter_mut().filter(|it| is_of_steps(it)) {
-            change.weakens = false;
-            change.reasons = vec!["With the verbs written out, no protection is weaker.".to_owned()];
-        }
-    }
-    changes
-}
-
-/// Whether the runbook's steps are as safe as before, once the verbs that only one version calls are written out.
-fn only_moves_steps(usages: &[Usage<'_>; 2], versions @ [old, new]: [&Version; 2]) -> bool {
-    let called = versions.map(called_verbs);
-    let files = versions.map(|it| &it.files[0]);
-    if called[0] == called[1]
-        || files.iter().any(|it| it.is_module)
-        || !find_rebound(versions, files).is_empty()
-    {
-        return false;
-    }
-    let kept = &called[0] & &called[1];
-    let judge = Judge {
-        usages,
-        modules: files.map(|file| file.module.as_str()),
-    };
-    let is_as_safe = |before: &Block, now: &Block| {
-        let mut comparison = Comparison::new(versions);
-        let place = Place {
-            purpose: Purpose::Steps,
-            within: None,
-        };
-        comparison.blocks(&judge, [&lines_of(before), &lines_of(now)], &place);
-        comparison.finish().iter().all(|it| !it.weakens)
-    };
-    cases(old).iter().all(|case| {
-        let steps = write_out(old, case, &kept).zip(write_out(new, case, &kept));
-        steps.is_some_and(|(before, now)| {
-            is_as_safe(&before, &now) || is_as_safe(&with_early_undos(before), &now)
-        })
-    })
+    comparison.finish()
 }
 
 /// `files` comes and goes with the calls of `copy` and `fetch`, which are reported themselves.

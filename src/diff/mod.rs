@@ -4,7 +4,6 @@
 //! difference between these trees, whether or not it understands it. `weakening` only sorts what was found.
 
 mod compare;
-mod inline;
 mod limits;
 mod line;
 mod names;

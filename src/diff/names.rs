@@ -86,14 +86,3 @@ pub(super) fn find_rebound(versions: [&Version; 2], files: [&File; 2]) -> Vec<(S
     found.sort();
     found
 }
-
-/// Whether a block of another file would mean the same in the runbook.
-pub(super) fn means_the_same(version: &Version, file: &File, block: &Block) -> bool {
-    let (program, runbook) = (&version.program, &version.files[0]);
-    let has_other_groups = program.groups.get(&file.module).is_some_and(|it| !it.is_empty());
-    let is_same = |used @ (_, name)| {
-        meaning(version, file, used) == meaning(version, runbook, used)
-            && program.settings.own(&file.module, name).is_none()
-    };
-    file.module == runbook.module || (!has_other_groups && find_uses(block).into_keys().all(is_same))
-}

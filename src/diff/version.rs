@@ -5,13 +5,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::check::Program;
-use crate::diagnostic::{Problems, SourceMap, Span, Spanned};
+use crate::diagnostic::{Problems, SourceMap, Spanned};
 use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured};
 use crate::inventory::{Inventory, NodeSet};
 use crate::library::stdlib;
 use crate::syntax::{
-    Block, Declaration, NodeExpression, Script, Statement, Variable, find_all, is_page, parse_page,
-    parse_script,
+    Block, Declaration, NodeExpression, Script, Variable, find_all, is_page, parse_page, parse_script,
 };
 
 pub(crate) struct Version {
@@ -97,25 +96,6 @@ impl Version {
     /// The runbook and the user's modules.
     pub(super) fn own_files(&self) -> impl Iterator<Item = &File> {
         self.files.iter().filter(|file| !file.is_standard)
-    }
-
-    /// Whether a place is in a step of the runbook itself, and not in a declaration.
-    pub(super) fn is_in_steps(&self, at: Span) -> bool {
-        let mut steps = self.files[0].statements().iter();
-        steps.any(|it| {
-            (it.span.start..it.span.end).contains(&at.start) && !matches!(it.node, Statement::Declaration(_))
-        })
-    }
-
-    /// Whether a place is in a verb of the runbook that the other version lacks.
-    pub(super) fn is_in_own_verb(&self, at: Span, other: &Version) -> bool {
-        let mut lines = self.files[0].statements().iter();
-        let line = lines.find(|it| (it.span.start..it.span.end).contains(&at.start));
-        let Some(Statement::Declaration(declaration)) = line.map(|it| &it.node) else {
-            return false;
-        };
-        matches!(&**declaration, Declaration::Verb(verb)
-            if other.program.verb(&other.files[0].module, &verb.name.node).is_none())
     }
 
     /// The nodes of an `on`, if the inventory alone decides them.

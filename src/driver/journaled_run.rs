@@ -120,9 +120,11 @@ impl Project {
     ) -> Result<JournaledRun, ProjectError> {
         let title = plan.program.title.clone().unwrap_or_default();
         let is_secret = |name: &str| {
-            plan.arguments
-                .iter()
-                .any(|(known, value)| known == name && matches!(value, Value::Secret(_)))
+            plan.inventory.secret_parameters.contains_key(name)
+                || plan
+                    .arguments
+                    .iter()
+                    .any(|(known, value)| known == name && matches!(value, Value::Secret(_)))
         };
         let (secrets, plain): (Vec<_>, Vec<_>) =
             given.parameters.iter().partition(|(name, _)| is_secret(name));

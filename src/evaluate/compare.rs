@@ -103,9 +103,6 @@ impl Context<'_> {
         if words.iter().any(|it| it == text) {
             return value;
         }
-        if text.is_empty() {
-            super::doubts::warn(self, messages::empty_differs().to_owned());
-        }
         let node = self.inventory.find(text);
         for word in words.iter().filter(|it| !it.is_empty()) {
             if text

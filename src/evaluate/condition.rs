@@ -1,14 +1,15 @@
 use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
-use super::doubts::{compared_name, unless_word};
 use super::sieve::Sieve;
-use super::spared::{unless_among_lines, unless_same_file};
+use super::spared::unless_among_lines;
 use super::{Ask, Context, EvaluateError, Frame, Polarity, Reply, Stop};
 use crate::diagnostic::Spanned;
 use crate::guard::Verdict;
 use crate::messages;
-use crate::syntax::{Arguments, Expression, Quantifier, Statement, Test, compared_with, is_written_text};
+use crate::syntax::{
+    Arguments, CompareOperator, Expression, Quantifier, Statement, Test, compared_with, is_written_text,
+};
 use crate::value::{Table, Truth, Type, Value};
 
 /// How many rows that break a rule are shown.
@@ -62,11 +63,6 @@ impl Context<'_> {
                     two = unless_among_lines(two, &one);
                 } else if self.program.exceptions.contains(&left.span) {
                     one = unless_among_lines(one, &two);
-                }
-                if self.program.spared_files.contains(&right.span) {
-                    two = unless_same_file(two, &one);
-                } else if self.program.spared_files.contains(&left.span) {
-                    one = unless_same_file(one, &two);
                 }
                 let polarity =
                     polarity.or_required(self.program.required_differences.contains(&operator.span));
@@ -498,5 +494,30 @@ impl Counted {
                 self.unknown.get_or_insert(why);
             }
         }
+    }
+}
+
+/// What a bare name stands for, or unknown if the text beside it is that very name, as in `role is master`.
+fn unless_word(named: Value, name: &str, other: &Value) -> Value {
+    let is_word = matches!(other, Value::Text(text) if &**text == name);
+    if is_word && !named.is_unknown() && !matches!(named, Value::Node(_)) && named.to_string() != name {
+        return Value::unknown(messages::ambiguous(&messages::name_or_word(&name)));
+    }
+    named
+}
+
+/// The bare name after `is` or `is not` in a runbook. Its author may have meant a word.
+fn compared_name<'e>(
+    program: &crate::check::Program,
+    operator: CompareOperator,
+    right: &'e Spanned<Expression>,
+) -> Option<&'e str> {
+    match (operator, &right.node) {
+        (CompareOperator::Is | CompareOperator::IsNot, Expression::Name(name))
+            if !program.origin(right.span).is_standard() =>
+        {
+            Some(name)
+        }
+        _ => None,
     }
 }

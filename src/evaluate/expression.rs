@@ -15,11 +15,6 @@ impl Context<'_> {
     /// [`Stop::Need`] when probes must be answered first; [`Stop::Fail`] when it has no value.
     pub fn evaluate(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<Value, Stop> {
         let value = self.evaluate_form(frame, written)?;
-        if let Value::Bool(_) = value
-            && let Some(name) = self.program.conversions.get(&written.span)
-        {
-            super::doubts::warn(self, messages::bool_as_yes(name));
-        }
         Ok(self.unless_map(value, written.span))
     }
 

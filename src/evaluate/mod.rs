@@ -10,7 +10,6 @@ mod compare;
 mod condition;
 mod context;
 mod describe;
-mod doubts;
 mod error;
 mod expression;
 mod fact;

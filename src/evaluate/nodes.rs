@@ -21,7 +21,6 @@ impl Context<'_> {
             NodeExpression::Folded(text) | NodeExpression::Quoted(text) => self.folded(text, at),
             NodeExpression::Value(variable) => {
                 let value = self.variable(frame, variable, at)?;
-                super::doubts::doubt_order(self, &value, at);
                 self.as_nodes(value, &variable.name.node, at)
             }
             NodeExpression::Expression(expression) => {

@@ -23,13 +23,9 @@ impl Context<'_> {
         let mut value = value;
         for chain in filters.chunk_by(|one, two| one.node.is_pure() && two.node.is_pure()) {
             let apply = |value| {
-                chain.iter().try_fold(value, |value, filter| {
-                    let made = self.filter(frame, value, filter)?;
-                    if super::doubts::sorts_turns(self.program, filter) {
-                        super::doubts::doubt_sort(self, &made);
-                    }
-                    Ok(made)
-                })
+                chain
+                    .iter()
+                    .try_fold(value, |value, filter| self.filter(frame, value, filter))
             };
             value = match chain[0].node.is_pure() {
                 true => despite_masks(value, apply)?,
@@ -69,14 +65,7 @@ impl Context<'_> {
                 if filter.node.name.node == "known" {
                     value = self.without_hidden(value);
                 }
-                let is_doubted =
-                    matches!(value, Value::Text(_)) || self.program.conversions.contains_key(&filter.span);
-                let given = is_doubted.then(|| value.clone());
-                let made = apply_filter(value, &filter.node, &arguments, filter.span)?;
-                if let Some(given) = given {
-                    super::doubts::doubt_filter(self, filter, &arguments, [&given, &made]);
-                }
-                Ok(made)
+                apply_filter(value, &filter.node, &arguments, filter.span)
             }
         }
     }

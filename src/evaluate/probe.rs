@@ -4,7 +4,7 @@ use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
-use crate::shell::{complaint_topic, has_fallback, is_complaint};
+use crate::shell::{is_complaint, take_place};
 use crate::syntax::{CommandCall, Expression, On, OnOption};
 use crate::value::{Column, CommandLine, Privilege, Row, Table, Type, Value, has_mask};
 
@@ -53,12 +53,9 @@ impl Context<'_> {
                 if errors.contains(crate::shell::OPEN_OUTPUT_MARK) {
                     return Ok(Value::unknown(messages::output_left_open()));
                 }
-                if output.is_empty() && ask.command.is_own && !errors.trim().is_empty() {
+                if output.is_empty() && ask.command.is_own && is_complaint(&errors) {
                     self.measured
                         .note("", messages::only_standard_error(&error_summary(&errors, "")));
-                } else if ask.command.is_own && is_complaint(&errors) && has_fallback(ask.command.as_str()) {
-                    let text = messages::went_on_after(&error_summary(&errors, ""));
-                    self.measured.note(&complaint_topic(&text), text);
                 }
                 let output = output.strip_suffix('\n').unwrap_or(&output);
                 if let Some(Value::Regex(pattern)) = self.named(frame, &call.named, "expect", &Type::Regex)? {
@@ -319,6 +316,14 @@ pub(crate) fn abbreviate(command: &CommandLine) -> String {
 /// Some programs name the cause first and add advice or a stack trace, and others name it last. So this takes both
 /// ends of standard error, or else the last line of the output.
 pub(crate) fn error_summary(errors: &str, output: &str) -> String {
+    let mut errors = errors.to_owned();
+    match take_place(&mut errors) {
+        Some(place) => format!(" in {place}{}", summarise(&errors, output)),
+        None => summarise(&errors, output),
+    }
+}
+
+fn summarise(errors: &str, output: &str) -> String {
     let mut lines = errors.trim().lines().map(str::trim);
     match (lines.next(), lines.next_back()) {
         // A long first line is a log record, not a message for people.

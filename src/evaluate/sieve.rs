@@ -30,7 +30,7 @@ impl<'w> Sieve<'w> {
                 operator,
                 right,
             } if ignores_rows(&right.node)
-                && !context.program.spares(right.span)
+                && !context.program.exceptions.contains(&right.span)
                 && !(context.program.refusals.contains(&operator.span) && is_written_text(&right.node)) =>
             {
                 let Expression::Name(column) = &left.node else {

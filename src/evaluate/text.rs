@@ -1,10 +1,8 @@
-use super::doubts::{unless_padded, warn};
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
-use crate::shell::{checked_text, has_lossy_pipe};
 use crate::syntax::{Expression, Quoting, Template, TemplatePart, Variable};
-use crate::value::{CommandKind, CommandLine, Echo, Privilege, Secret, StatusChecks, Type, Value};
+use crate::value::{CommandKind, CommandLine, Privilege, Secret, Shell, Type, Value};
 
 impl Context<'_> {
     /// The text of a template, its values put in as they print.
@@ -59,30 +57,18 @@ impl Context<'_> {
             if let Some(why) = value.unsure() {
                 return Ok(Value::Unknown(why));
             }
-            let needs_words = template.has_dot_after(index) || self.program.rowless.contains(&part.span);
+            let is_in_word =
+                template.parts.len() > 1 && !template.with_placeholder("x").contains(char::is_whitespace);
+            let needs_words = is_in_word || template.has_dot_after(index);
             if needs_words && matches!(value, Value::Row(_) | Value::Table(_)) {
                 return Ok(Value::unknown(crate::messages::not_words(&variable.full_name())));
             }
-            if let Value::Secret(secret) = &value {
-                if let Some(placement) = self.program.placements.get(&part.span)
-                    && let Some(doubt) = placement.doubt(&Value::text(secret.reveal()), &variable.full_name())
-                {
-                    warn(self, doubt);
-                }
+            if let Value::Secret(_) = &value {
                 has_secret = true;
-                continue;
-            }
-            if let Some(placement) = self.program.placements.get(&part.span)
-                && let Err(why) = placement
-                    .beside(self.neighbours(frame, template, part.span)?)
-                    .words(&value, &variable.full_name())
+            } else if let Some(placement) = self.program.placements.get(&part.span)
+                && let Err(why) = placement.words(&value, &variable.full_name())
             {
                 return Ok(Value::unknown(why));
-            }
-            if let Some(placement) = self.program.placements.get(&part.span).filter(|it| it.is_in_line)
-                && let Some(doubt) = placement.doubt(&value, &variable.full_name())
-            {
-                warn(self, doubt);
             }
         }
         if has_secret {
@@ -100,30 +86,10 @@ impl Context<'_> {
         at: Span,
     ) -> Result<Value, Stop> {
         let value = self.variable(frame, variable, at)?;
-        if matches!(value, Value::Command(_))
-            && self
-                .program
-                .placements
-                .get(&at)
-                .is_some_and(|it| it.is_input_program)
-        {
-            let mut command = self.own_command(&value.to_string());
-            command.status_checks = StatusChecks::None;
-            return Ok(Value::text(checked_text(&command, command.as_str())));
-        }
-        if matches!(value, Value::List(_))
-            && self.program.takes_no_list(template, variable, at)
-            && template.is_json_value(at)
-        {
+        if matches!(value, Value::List(_)) && template.follows_colon(at) && template.is_json_value(at) {
             return Ok(Value::unknown(crate::messages::list_without_brackets(
                 &variable.full_name(),
             )));
-        }
-        if let Some(placement) = self.program.placements.get(&at)
-            && let Some(word) = &placement.compared_word
-            && !template.is_json_value(at)
-        {
-            return Ok(unless_padded(value, word));
         }
         let truth = match &value {
             Value::Bool(holds) => Some(*holds),
@@ -136,15 +102,6 @@ impl Context<'_> {
             Some(holds) if template.is_json_value(at) => Value::text(holds.to_string()),
             _ => value,
         })
-    }
-
-    /// The texts of the values right before and after a part; empty where there is none.
-    fn neighbours(&self, frame: &Frame, template: &Template, at: Span) -> Result<[String; 2], Stop> {
-        let [before, after] = template.values_beside(at).map(|variable| match variable {
-            Some(variable) => self.variable(frame, variable, at).map(|it| it.to_string()),
-            None => Ok(String::new()),
-        });
-        Ok([before?, after?])
     }
 
     /// A text with a secret in it is a secret as a whole.
@@ -183,49 +140,43 @@ impl Context<'_> {
     ///
     /// As [`Context::evaluate`]; also when a value is unknown or a secret.
     pub(crate) fn command_line(&self, frame: &Frame, template: &Template) -> Result<CommandLine, Stop> {
-        let (mut text, mut has_given_pipe, mut has_given_command) = (String::new(), false, false);
-        let mut echo = Echo::Own;
+        let (mut text, mut secrets, mut has_given_command) = (String::new(), Vec::new(), false);
         for part in &template.parts {
-            match &part.node {
-                TemplatePart::Text(piece) => text.push_str(piece),
-                TemplatePart::Variable(variable) => {
-                    let value = self.wholly_known(
-                        self.part_value(frame, template, variable, part.span)?,
-                        &variable.name.node,
-                        part.span,
-                    )?;
-                    let placement = self.program.placements.get(&part.span);
-                    let words = match placement {
-                        Some(placement) => placement
-                            .beside(self.neighbours(frame, template, part.span)?)
-                            .words(&value, &variable.full_name())
-                            .map_err(|why| EvaluateError::Said { why, at: part.span })?,
-                        None => command_words(&value),
-                    };
-                    if matches!(value, Value::Row(_) | Value::Table(_)) {
-                        let why = crate::messages::not_words(&variable.name.node);
-                        return Err(EvaluateError::Said { why, at: part.span }.into());
-                    }
-                    if words.contains([char::REPLACEMENT_CHARACTER, '\0'])
-                        && !self.program.origin(part.span).is_standard()
-                    {
-                        let why = crate::messages::not_unicode(&variable.name.node);
-                        return Err(EvaluateError::Said { why, at: part.span }.into());
-                    }
-                    if let Some(placement) = placement
-                        && (words.starts_with('-') || value.to_string().contains('\\'))
-                    {
-                        echo = echo.max(placement.echo);
-                    }
-                    if let Some(doubt) = placement.and_then(|it| it.doubt(&value, &variable.full_name())) {
-                        warn(self, doubt);
-                    }
-                    has_given_command |=
-                        matches!(value, Value::Command(_)) && frame.scope.get(&variable.name.node).is_some();
-                    has_given_pipe |= matches!(value, Value::Command(_)) && self.checks_pipes(&words);
-                    text.push_str(&words);
+            let variable = match &part.node {
+                TemplatePart::Text(piece) => {
+                    text.push_str(piece);
+                    continue;
                 }
+                TemplatePart::Variable(variable) => variable,
+            };
+            let (name, at) = (&variable.name.node, part.span);
+            let (value, placement) = (
+                self.part_value(frame, template, variable, at)?,
+                self.program.placements.get(&at),
+            );
+            if let (Value::Secret(secret), Some(placement)) = (&value, placement) {
+                let name = format!("secret_{}", name.replace('-', "_"));
+                let word = format!("\"${name}\"");
+                text += &placement
+                    .quotes
+                    .map_or(word.clone(), |quotes| quotes.around(&word));
+                secrets.push((name, secret.clone()));
+                continue;
             }
+            let value = self.wholly_known(value, name, at)?;
+            let refuse = |why| Stop::from(EvaluateError::Said { why, at });
+            let words = match placement {
+                Some(placement) => placement.words(&value, &variable.full_name()).map_err(refuse)?,
+                None => command_words(&value),
+            };
+            if matches!(value, Value::Row(_) | Value::Table(_)) {
+                return Err(refuse(crate::messages::not_words(name)));
+            }
+            if words.contains([char::REPLACEMENT_CHARACTER, '\0']) && !self.program.origin(at).is_standard() {
+                return Err(refuse(crate::messages::not_unicode(name)));
+            }
+            has_given_command |= matches!(value, Value::Command(_)) && frame.scope.get(name).is_some();
+            text.push_str(&words);
         }
         // An empty list leaves the blank that stood before it.
         let trimmed = if template.quoting == Quoting::Single {
@@ -234,7 +185,7 @@ impl Context<'_> {
             text.trim()
         };
         let at = template.parts.first().map(|part| part.span).unwrap_or_default();
-        let mut command = match self.program.origin(at).is_standard() {
+        let mut command = match self.program.origin(at).is_standard() && !has_given_command {
             true => CommandLine::from_quoted(trimmed),
             false => self.own_command(trimmed),
         };
@@ -242,30 +193,19 @@ impl Context<'_> {
             command.kind = CommandKind::Health;
         }
         command.has_given_command = has_given_command;
-        command.checks_pipes |= has_given_pipe;
-        if !self.inventory.is_simulated {
-            command.echo = echo;
-        }
-        command.may_need_bash |= has_given_command && !self.inventory.is_simulated;
+        command.secrets = secrets;
         Ok(command.with_privilege(self.privilege(frame, at, Some(template))))
     }
 
     /// A command of the user's, with the checks that it gets on a host.
     pub(crate) fn own_command(&self, text: &str) -> CommandLine {
         let mut command = CommandLine::from_quoted(text);
-        command.checks_pipes = self.checks_pipes(text);
-        // A simulated host reads a command itself, and has every program.
-        if !self.inventory.is_simulated {
-            command.may_need_bash = true;
-            if !self.inventory.installation.has_plain_pipes {
-                command.status_checks = StatusChecks::Question;
-            }
-        }
+        command.shell = if self.inventory.installation.has_unchecked_commands {
+            Shell::Bash
+        } else {
+            Shell::Checked
+        };
         command
-    }
-
-    fn checks_pipes(&self, text: &str) -> bool {
-        !self.inventory.installation.has_plain_pipes && has_lossy_pipe(text)
     }
 
     /// Exempts a command from running as root if it has `as-root=no`.

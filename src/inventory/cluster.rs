@@ -42,6 +42,8 @@ pub struct Inventory {
     pub(super) layers: Layers,
     pub(super) secret_marks: Marks,
     pub(super) known_secrets: KnownSecrets,
+    /// The parameters of a run that would be secret as variables.
+    pub(crate) secret_parameters: BTreeMap<String, String>,
     pub(super) groups: BTreeMap<String, NodeSet>,
     /// Every name, alias, address and unambiguous short name, with its place in `nodes`.
     index: HashMap<String, usize>,
@@ -137,6 +139,7 @@ impl Inventory {
             layers: Layers::of_nodes(&nodes),
             secret_marks: Marks::default(),
             known_secrets: KnownSecrets::default(),
+            secret_parameters: BTreeMap::new(),
             nodes,
             groups,
             index,

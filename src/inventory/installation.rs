@@ -26,7 +26,7 @@ pub(crate) struct Installation {
     /// Whether modules are loaded because of the names of groups.
     pub has_suggested_systems: bool,
     /// `--override hidden_status`: as in a shell, a pipeline has the status of its last part.
-    pub has_plain_pipes: bool,
+    pub has_unchecked_commands: bool,
     /// Patterns for what the comparison of a host leaves out. Like `reboot_limit`, they may change before a resume.
     pub ignored: Vec<String>,
     pub reboot_limit: Option<Duration>,

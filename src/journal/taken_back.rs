@@ -90,11 +90,17 @@ impl RunHistory {
         Vec::from_iter(rows.map(|row| &row.path))
     }
 
-    /// Whether an `undo` of a block has changed something, and no cleanup has failed. `failed` are the changes that the
+    /// Whether an `undo` of a block has changed something on its host, and no cleanup has failed. `failed` are the changes that the
     /// history has dropped.
     pub(crate) fn is_undone(&self, body: &StepPath, failed: &[(StepPath, &str)]) -> bool {
         let cleanups = self.cleanups_in(body, failed);
-        cleanups.has_undo && cleanups.has_changed && !cleanups.has_failed
+        // An `undo` that works on other hosts may have reverted what they had finished.
+        let mut changes = self
+            .rows()
+            .iter()
+            .filter(|row| row.path.is_in(body) && row.path.is_cleanup() && row.may_have_changed());
+        let stays_here = changes.all(|row| row.path.node() == body.node());
+        cleanups.has_undo && cleanups.has_changed && !cleanups.has_failed && stays_here
     }
 
     /// The `finally` blocks whose first change has failed after their block had succeeded. Only they need to run again.

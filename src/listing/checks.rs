@@ -14,9 +14,9 @@ use crate::inventory::NodeSet;
 use crate::plan::resolve::Scope;
 use crate::plan::{ServiceTarget, Step, StepKind};
 use crate::preview::condition_comment;
-use crate::shell::{has_lossy_pipe, runs_in_bash};
+use crate::shell::has_checked_pipe;
 use crate::syntax::{CommandCall, Expression, GuardCall, Test, find_all};
-use crate::value::{Type, Value};
+use crate::value::{Shell, Type, Value};
 
 impl Walker<'_> {
     /// The first commands that an evaluation would send. One that goes to several hosts is a loop.
@@ -45,8 +45,8 @@ impl Walker<'_> {
                 ask.command.as_str(),
                 ask.command.runs_as_root(scope.as_root && ask.node.is_some()),
             );
-            if runs_in_bash(&ask.command) {
-                line.run_in_bash(ask.command.as_str());
+            if ask.command.shell != Shell::Sh {
+                line.run_as_own(ask.command.as_str());
             }
             let line = line.on(ask.node.as_ref(), &self.plan.inventory);
             let mut general = line.clone();
@@ -285,7 +285,7 @@ impl Walker<'_> {
                 describe(&pattern.node)
             ));
         }
-        if call.acts && has_lossy_pipe(self.words.resolver.command(scope, call).line.as_str()) {
+        if call.acts && has_checked_pipe(self.words.resolver.command(scope, call).line.as_str()) {
             checks.push(
                 "check: no part of the next pipe fails; your shell looks only at the last one".to_owned(),
             );

@@ -9,9 +9,8 @@ use super::walk::Walker;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
-use crate::shell::runs_in_bash;
 use crate::syntax::{Arguments, CommandCall, Expression, TemplatePart};
-use crate::value::{CommandLine, Echo, Type, Value, name_command, quote};
+use crate::value::{CommandLine, Shell, Type, Value, name_command, quote};
 
 /// A module's command that is longer is a program, which nobody would type.
 const LONGEST_SCRIPT: usize = 240;
@@ -27,8 +26,6 @@ pub(super) type Placeholders = Vec<(String, Spanned<Expression>)>;
 struct Demands {
     /// The variables that must not be empty.
     required: BTreeSet<String>,
-    /// Whether `echo` gets a measured text. That of dash reads backslashes.
-    echoes_value: bool,
 }
 
 /// Whether a module's command is a program.
@@ -82,13 +79,13 @@ impl Walker<'_> {
             }
             None => self.use_variable(scope, written, has_words),
         };
-        if placement.is_some_and(|it| it.needs_text || it.needs_item || it.misreads_empty) {
+        if placement.is_some_and(|it| it.needs_text || it.needs_item) {
             demands.required.insert(name.clone());
         }
-        demands.echoes_value |= placement.is_some_and(|it| it.echo != Echo::Own);
         // Bare, it could join a name or a `>`, or be syntax in braces.
-        let needs_quotes =
-            placement.is_some_and(|it| it.may_become_syntax || it.follows_name || it.stands_among_operators);
+        let needs_quotes = placement.is_some_and(|it| {
+            it.quotes.is_none() && (it.may_become_syntax || it.follows_name || it.stands_among_operators)
+        });
         let word = match kind {
             _ if !is_sent => return mark(&name),
             _ if has_words => mark_words(&name),
@@ -96,10 +93,11 @@ impl Walker<'_> {
             None if needs_quotes => return mark_quoted(&name),
             None => mark_text(&name),
         };
-        if needs_quotes {
-            return format!("''{word}");
+        match placement.and_then(|it| it.quotes) {
+            Some(quotes) => quotes.around(&word),
+            None if needs_quotes => format!("''{word}"),
+            None => word,
         }
-        word
     }
 
     /// The shell's name for a measured value.
@@ -137,7 +135,7 @@ impl Walker<'_> {
     /// A `run` or `probe`. A module's program appears by its title.
     pub fn write_command(&mut self, scope: &Scope, call: &CommandCall) -> Content {
         let Command {
-            mut line,
+            line,
             is_complete,
             as_root,
             ..
@@ -150,8 +148,6 @@ impl Walker<'_> {
                 self.variables.mention(&line.to_string())
             ));
         }
-        // The lines are for real hosts, even if the cluster is a simulated one.
-        line.may_need_bash |= is_own;
         let (mut text, mut demands) = (line.as_str().to_owned(), Demands::default());
         // A value with an apostrophe is quoted as a run does it, which is hard to read.
         if !is_complete || text.contains(ESCAPED_QUOTE) {
@@ -161,8 +157,18 @@ impl Walker<'_> {
                 .to_owned();
         }
         let mut typed = Line::new(&text, as_root);
-        if runs_in_bash(&line) || (is_own && demands.echoes_value && !self.plan.inventory.is_simulated) {
-            typed.run_in_bash(line.as_str());
+        if is_own || line.shell != Shell::Sh {
+            // A measured value is a plain word to the shell.
+            match &call.command.node {
+                Expression::Text(template) if !is_complete => {
+                    {
+                        // But the `echo` of dash would read its backslashes.
+                        let has_echo = template.with_placeholder("").contains("echo ");
+                        typed.run_as_own(&template.with_placeholder(if has_echo { "\\" } else { "x" }));
+                    }
+                }
+                _ => typed.run_as_own(line.as_str()),
+            }
         }
         let (mut line, mut output) = (typed.on(scope.node(), &self.plan.inventory), None);
         for (name, value) in &call.named {

@@ -3,7 +3,7 @@
 use super::quoting::{SHELL_WORD, expand_marks, is_plain, map_text, mark, needs_escapes, quote_word};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::preview::Hosts;
-use crate::shell::options_of_sh;
+use crate::shell::{stops_early, suits_any_shell};
 use crate::value::{name_command, with_environment};
 
 const LOGIN_FUNCTION: &str = "ssh_to";
@@ -65,10 +65,12 @@ impl Line {
         }
     }
 
-    /// Gives it to bash, with the options under which bash reads `text` as `sh` would.
-    pub fn run_in_bash(&mut self, text: &str) {
-        self.command.insert_str(0, &options_of_sh(text));
-        self.needs_bash = true;
+    /// Has a user's command, whose values are not yet marked in `text`, run as a run would.
+    pub fn run_as_own(&mut self, text: &str) {
+        self.needs_bash = !suits_any_shell(text);
+        if stops_early(&self.command) {
+            self.command.insert_str(0, "set -e; ");
+        }
     }
 
     /// The same for a host, with the environment that the inventory sets there; `None` is this machine.

@@ -56,7 +56,6 @@ messages! {
     inside_word(text) = "`{text}` matches only part of a longer word; `| known` skips such lines, and a field for the rest of the word accepts them";
     part_of_longer(text) = "`{text}` matches only part of a longer word";
     overrun_column(text) = "the field `{text}` does not end where its column does; name every column of the line, or use `csv`, `pairs` or `json` if one may be empty";
-    brace_in_template(name) = "`${name}` has a brace, which `match` would read as a field; match a field, and compare that with `where`";
     first_of_list(text) = "a comma, a semicolon or a bracket joins more to `{text}`; for all of it, give the field the type `string`, go on to the text that follows it, and add `strict=yes`";
     end_of_key(text) = "`{text}` ends a longer key, and the text also has this key by itself; choose the lines first, with `| lines | where it matches /^…/`";
     unexpected_line(line) = "the line `{line}` does not have the expected form";

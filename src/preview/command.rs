@@ -6,7 +6,6 @@ use crate::check::Origin;
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
-use crate::shell::as_typed;
 use crate::syntax::{CommandCall, Expression, Variable};
 use crate::value::{Value, as_root_text, quote};
 
@@ -18,8 +17,8 @@ impl From<&Command> for PreviewItem {
 
 fn with_sudo(command: &Command) -> String {
     match command.as_root {
-        true => as_root_text(&as_typed(&command.line)),
-        false => as_typed(&command.line),
+        true => as_root_text(command.line.as_str()),
+        false => command.line.as_str().to_owned(),
     }
 }
 
@@ -29,7 +28,7 @@ fn item(command: &Command, text: String, knows_input: bool, input: Option<String
         changes: command.acts,
         is_complete: command.is_complete && knows_input,
         input,
-        as_root: command.as_root.then(|| as_typed(&command.line)),
+        as_root: command.as_root.then(|| command.line.as_str().to_owned()),
     }
 }
 
@@ -141,7 +140,7 @@ impl PreviewBuilder<'_> {
         };
         // A pipe feeds the first of several commands only.
         let command = match command.line.as_str().contains([';', '&', '|', '\n']) && !command.as_root {
-            true => format!("sh -c {}", quote(&as_typed(&command.line))),
+            true => format!("sh -c {}", quote(command.line.as_str())),
             false => with_sudo(command),
         };
         let is_known = known.is_some();

@@ -213,7 +213,6 @@ impl Project {
         }
         // What was left out because it cannot be read would be left out of a run, too.
         self.reading = read_scripts(&loaded.modules, &loaded.script, &self.inventory, &mut problems);
-        super::read::report_script_files(self.reading.names(), &mut problems);
         // Only the status of `works` counts, and it is meant to be run again and again.
         problems.retain(|problem| {
             let codes = [
@@ -383,7 +382,9 @@ impl Project {
             let Some(text) = given.get(&parameter.name) else {
                 continue;
             };
-            program.report_given_list(parameter, text, &self.inventory, &mut problems);
+            if !matches!(parameter.kind, Type::Command | Type::Secret) {
+                self.inventory.note_parameter(&parameter.name, text);
+            }
             if parameter.kind == Type::Command {
                 let base = self
                     .sources

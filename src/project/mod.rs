@@ -34,4 +34,4 @@ pub(crate) use other_names::complete_cluster;
 pub(crate) use overrides::check_overrides;
 pub use overrides::{drop_overridden, read_overrides};
 pub(crate) use parameters::{ask_for_value, missing_parameters};
-pub(crate) use read::{read_text, report_script_files};
+pub(crate) use read::read_text;

@@ -27,19 +27,12 @@ const RUN_FINDINGS: &[&str] = &[
     "goes_round_service",
     "goes_round_roles",
     "goes_round_verb",
+    // It also sends commands without their prelude.
+    "hidden_status",
 ];
 
-/// Findings that depend on the inventory or on parameters, so that the same command line gets them only sometimes.
-const OCCASIONAL_FINDINGS: &[&str] = &[
-    "check::acts_while_looking",
-    "check::goes_round_roles",
-    "check::goes_round_service",
-    crate::run::LEFT_STOPPED,
-    "check::hidden_status",
-    "check::no_canary",
-    "check::pipefail",
-    "check::risky_command",
-];
+/// Every other code of a finding that can be overridden has a `_`.
+const ONE_WORD_CODES: [&str; 4] = ["misleading", "needed", "pipefail", "unconfirmed"];
 
 /// Reads overrides as they are written: `NAME[@NODE]=WHY`.
 ///
@@ -111,6 +104,9 @@ pub fn drop_overridden(problems: &mut Problems, overrides: &[Override]) -> Vec<O
 
 /// Refuses overrides that are for nothing: a slip of the hand must not pass for a decision.
 ///
+/// Findings come and go with the inventory, the parameters and the release. So the code of one that this runbook lacks
+/// is only ignored, and this returns a warning for it.
+///
 /// # Errors
 ///
 /// [`ProjectError::Given`] when neither a guard nor a finding has the name.
@@ -118,17 +114,28 @@ pub fn check_overrides(
     overrides: &[Override],
     dropped: &[OverriddenFinding],
     program: &Program,
-) -> Result<(), ProjectError> {
+) -> Result<Vec<String>, ProjectError> {
+    let mut warnings = Vec::new();
     let services = program.all_services();
     let guards = program.all_guards();
     let budgets: Vec<String> = services.iter().map(|it| budget_name(it)).collect();
     for known in overrides {
         let is_known = dropped.iter().any(|finding| is_code(&known.name, &finding.code))
-            || RUN_FINDINGS.contains(&known.name.as_str())
-            || OCCASIONAL_FINDINGS.iter().any(|code| is_code(&known.name, code))
+            || RUN_FINDINGS.contains(&known.name.trim_start_matches("check::"))
+            || known.name == crate::run::LEFT_STOPPED
             || guards.iter().any(|guard| guard.name == known.name)
             || budgets.contains(&known.name);
         if is_known {
+            continue;
+        }
+        let is_code = known.name.starts_with("check::")
+            || known.name.contains('_')
+            || ONE_WORD_CODES.contains(&known.name.as_str());
+        if is_code {
+            warnings.push(format!(
+                "warning: --override {}: this runbook has no such finding",
+                known.name
+            ));
             continue;
         }
         let names = guards
@@ -143,7 +150,7 @@ pub fn check_overrides(
             help.unwrap_or_default()
         )));
     }
-    Ok(())
+    Ok(warnings)
 }
 
 fn is_code(name: &str, code: &str) -> bool {

@@ -5,27 +5,13 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use super::ProjectError;
-use crate::check::Program;
+use crate::diagnostic::nearest;
 use crate::diagnostic::text::{NotText, decode_text, end_lines_with_feeds};
-use crate::diagnostic::{Problems, nearest};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::messages;
 
 /// Most of a file that is read, in MiB; the reader of scripts takes no more.
 const MOST_MIB: u64 = 8;
-
-/// Judges the scripts that a program sends to a shell. A missing one may come from an earlier step.
-pub(crate) fn report_script_files(program: &Program, problems: &mut Problems) {
-    const LONGEST_SCRIPT: u64 = 64 << 10;
-    for file in &program.script_files {
-        // Reading a pipe would use it up.
-        if fs::metadata(&file.path).is_ok_and(|it| it.is_file() && it.len() <= LONGEST_SCRIPT)
-            && let Ok(script) = fs::read_to_string(&file.path)
-        {
-            file.report(&script, problems);
-        }
-    }
-}
 
 /// Reads a text file, or standard input for `-`, and says what it is to be called.
 ///

@@ -33,11 +33,13 @@ impl Project {
         inventory.installation.has_become_flag = true;
     }
 
-    /// An override of `hidden_status` has always let a pipeline ignore the failure of a part.
-    pub(crate) fn keep_plain_pipes<'o>(&mut self, mut overrides: impl Iterator<Item = &'o String>) {
+    /// An override of `hidden_status` sends commands without their prelude.
+    pub(crate) fn leave_commands_unchecked<'o>(&mut self, mut overrides: impl Iterator<Item = &'o String>) {
         let name = |text: &'o String| text.split(['=', '@']).next().unwrap_or_default();
         if overrides.any(|it| name(it).trim_start_matches("check::").replace('-', "_") == "hidden_status") {
-            Arc::make_mut(&mut self.inventory).installation.has_plain_pipes = true;
+            Arc::make_mut(&mut self.inventory)
+                .installation
+                .has_unchecked_commands = true;
         }
     }
 

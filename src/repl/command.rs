@@ -316,9 +316,9 @@ impl Conversation {
         let read = read_overrides(&[text.to_owned()], self.session.inventory())
             .map_err(|error| error.to_string())?;
         let line = self.session.background().read("note \"\"");
-        let is_guard = line
-            .program()
-            .is_some_and(|program| check_overrides(&read, &[], program).is_ok());
+        let is_guard = line.program().is_some_and(|program| {
+            check_overrides(&read, &[], program).is_ok_and(|ignored| ignored.is_empty())
+        });
         for known in read {
             let (name, why) = (&known.name, &known.why);
             match is_guard {

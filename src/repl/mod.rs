@@ -20,7 +20,6 @@ mod runbook;
 pub(crate) mod session;
 mod shell_line;
 mod speech;
-mod ssh_line;
 mod statement;
 mod statement_screen;
 mod suggest;

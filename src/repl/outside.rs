@@ -10,9 +10,8 @@ use super::speech::say;
 use super::words::split_words;
 use crate::driver::write_now;
 use crate::project::read_limit;
-use crate::shell::expands_outer;
-use crate::shell::text_for_shell;
-use crate::value::CommandLine;
+use crate::shell::{find_outer_variables, text_for_shell};
+use crate::value::{CommandLine, Shell};
 
 impl Conversation {
     /// Runs a runbook as `quorate run` does. On real nodes it has a journal of its own, so that it can be resumed.
@@ -77,7 +76,11 @@ impl Conversation {
     /// Refuses a value of the session in a line that is no statement, and so would not get it.
     fn refuse_values(&self, text: &str) -> Result<(), String> {
         for (name, _) in self.session.session_state().values() {
-            if std::env::var_os(&name).is_none() && expands_outer(text, &name) {
+            if std::env::var_os(&name).is_none()
+                && find_outer_variables(text)
+                    .iter()
+                    .any(|(used, _)| name.split('-').next() == Some(used))
+            {
                 return Err(format!(
                     "`${name}` is a value of this session, and only statements can read it: type the value itself"
                 ));
@@ -139,7 +142,7 @@ impl Conversation {
             return Err("each `!` starts a new shell; write `!cd FOLDER && COMMAND`".to_owned());
         }
         let mut command = CommandLine::from_quoted(text);
-        command.may_need_bash = true;
+        command.shell = Shell::Bash;
         let ended = Command::new("sh")
             .args(["-c", &text_for_shell(&command)])
             .status();

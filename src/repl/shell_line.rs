@@ -5,7 +5,7 @@ use super::session::{Background, is_open};
 use crate::complete::Vocabulary;
 use crate::inventory::{Inventory, NodeSet};
 use crate::lazy_regex::LazyRegex;
-use crate::shell::{comes_apart, is_complete, is_known_program, is_pipe, only_looks};
+use crate::shell::{is_complete, is_known_program, is_one_command, only_looks};
 use crate::value::quote;
 
 /// Where commands go that name no nodes.
@@ -202,7 +202,7 @@ impl ShellLine {
     pub fn lone_cd(&self) -> Option<&str> {
         static END: LazyRegex = LazyRegex::new(r"[ ;]*( #[^\n]*)?$");
         let cd = &self.command[..END.find(&self.command)?.start()];
-        let is_alone = is_complete(cd) && !cd.ends_with('&') && !comes_apart(cd, false) && !is_pipe(cd);
+        let is_alone = is_complete(cd) && !cd.ends_with('&') && is_one_command(cd);
         (split_word(cd).0 == "cd" && is_alone).then_some(cd)
     }
 

@@ -9,7 +9,7 @@ use super::editor::Read;
 use super::idle::WithIdle;
 use super::page::print_paged;
 use super::recorders::{FailedNodes, WithFailed, WithHeld, WithoutLast, describe_held, name_all_failed};
-use super::session::{CheckedLine, Done, HIDDEN_STATUS, JournaledLine, SessionEvent, warn_of_earlier_values};
+use super::session::{CheckedLine, Done, HIDDEN_STATUS, JournaledLine, SessionEvent};
 use super::speech::{say, write_out};
 use crate::diagnostic::{SourceMap, Span};
 use crate::driver::write_now;
@@ -32,7 +32,6 @@ impl Conversation {
         if self.move_to(text) {
             return;
         }
-        self.warn_of_differences(text);
         let Some((line, dropped)) = self.read(text) else {
             self.rejected_at = Some(indentation(text));
             return;
@@ -76,7 +75,6 @@ impl Conversation {
             self.overrides
                 .retain(|it| !HIDDEN_STATUS.ends_with(&format!("::{}", it.name)) && it.name != HIDDEN_STATUS);
         }
-        warn_of_earlier_values(self.session.background(), &self.done, &mut line);
         let dropped = match line.program() {
             Some(_) => drop_overridden(&mut line.problems, &self.overrides),
             None => Vec::new(),

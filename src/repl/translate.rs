@@ -4,7 +4,6 @@ use super::conversation::Conversation;
 use super::session::{CheckedLine, Done};
 use super::shell_line::{Destination, ShellLine, escape_for_shell};
 use super::speech::{say, write_out};
-use super::ssh_line::find_differences;
 use super::suggest::{is_service_command, suggest_for_service, suggest_statement};
 use crate::report::neutralise_text;
 use crate::run::SessionState;
@@ -57,26 +56,6 @@ impl Conversation {
         // With `CDPATH`, `cd` prints the folder too.
         let line = first.to_string().lines().last()?.to_owned();
         outputs.all(|it| it == first).then_some(line)
-    }
-
-    /// Warns where a line would mean something else in the operator's shell, before it is run or offered.
-    pub fn warn_of_differences(&self, text: &str) {
-        for difference in find_differences(text, self.session.inventory()) {
-            say!("warning: {}", neutralise_text(&difference.describe()));
-        }
-        if text.split_once("&& ").is_some_and(|it| it.1.contains(" $_")) && text.contains('"') {
-            say!("warning: `$_` is the result of the line before; for bash's last argument, write `\\$_`");
-        }
-        if text.trim_start().starts_with("cd ") {
-            say!("note: each line has a new shell; only a `cd` that stands alone holds for later lines");
-        }
-        if text
-            .split([';', '&', '|', '\n'])
-            .next()
-            .is_some_and(|it| it.contains("echo $?"))
-        {
-            say!("warning: each line has a new shell, so `$?` is not the status of the line before");
-        }
     }
 
     /// Remembers which nodes a typed line names.

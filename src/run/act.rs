@@ -14,10 +14,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut
 use crate::library::{HostChanges, Observation};
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::{
-    OPEN_OUTPUT_MARK, OrderKind, complaint_topic, has_fallback, is_complaint, read_orders, starts_units,
-    take_warnings,
-};
+use crate::shell::{OPEN_OUTPUT_MARK, OrderKind, read_orders, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Transfer, Type, Value};
@@ -242,11 +239,6 @@ impl Executor<'_> {
             })
             .await?;
         self.judge_values(context, call, command.as_str())?;
-        let command = if call.accepts_only_success() {
-            command.into_step()
-        } else {
-            command
-        };
         let mut act = Act::new(describe_step(&step.kind), command);
         act.may_disconnect = call.may_disconnect;
         if let Some(test) = &call.done_when {
@@ -442,13 +434,6 @@ impl Executor<'_> {
         // systemd restarts a unit with its old definition after an edit, and only says so on standard error.
         let warning = (judged.is_ok() && !errors.trim().is_empty() && starts_units(act.command.as_str()))
             .then(|| error_summary(&errors, "").trim_start_matches(": ").to_owned());
-        let hides_errors = judged.is_ok()
-            && warning.is_none()
-            && warnings.is_empty()
-            && act.command.is_own
-            && is_complaint(&errors)
-            && has_fallback(act.command.as_str());
-        let complaint = hides_errors.then(|| messages::went_on_after(&error_summary(&errors, "")));
         self.record(EventKind::StepEnded {
             place: place.clone(),
             what: act.what.clone(),
@@ -463,9 +448,6 @@ impl Executor<'_> {
                 let (place, by, failure) = (place.clone(), CaughtBy::shell(), *failure);
                 self.record(EventKind::Caught { place, by, failure });
             }
-        }
-        if let Some(text) = complaint {
-            self.note_once(context, &complaint_topic(&text), text);
         }
         if let Some(text) = warning {
             self.record(EventKind::Note { place, text });

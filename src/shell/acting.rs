@@ -38,11 +38,24 @@ pub(crate) fn find_change(reading: &Reading, clients: &[ClientRule]) -> Option<(
 }
 
 /// The first client of a text whose statements come from a file or another command, so that nobody can judge them.
-pub(crate) fn find_unseen_statements(reading: &Reading, clients: &[ClientRule]) -> Option<String> {
+pub(crate) fn find_unseen_statements(
+    reading: &Reading,
+    given: &str,
+    clients: &[ClientRule],
+) -> Option<String> {
     reading.commands.iter().find_map(|command| {
-        let (mut found, input) = (None, printed_input(command, reading));
+        let reads_given = command.fed_by.is_empty() && command.input.is_empty();
+        let input = if reads_given {
+            given.to_owned()
+        } else {
+            printed_input(command, reading)
+        };
+        // A change in `input=` is not refused, so it keeps this warning.
+        let is_doubtful =
+            |effect| effect == ClientEffect::Unseen || (effect == ClientEffect::Changes && reads_given);
+        let mut found = None;
         command.each_way(|words| {
-            if client_effect(words, &input, clients) == Some(ClientEffect::Unseen) && !pretends(words) {
+            if client_effect(words, &input, clients).is_some_and(is_doubtful) && !pretends(words) {
                 found = Some(own_name(words[0]).to_owned());
             }
         });
@@ -334,7 +347,7 @@ mod tests {
             assert_eq!(change(text).is_some(), effect == "changes", "{text}");
             if effect == "unseen" {
                 let reading = read_command(&CommandText::given(text, 0));
-                assert!(find_unseen_statements(&reading, &[]).is_some(), "{text}");
+                assert!(find_unseen_statements(&reading, "", &[]).is_some(), "{text}");
             }
         }
     }

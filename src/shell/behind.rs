@@ -1,6 +1,6 @@
 //! What a command carries out that stands behind another one: `sudo`, `timeout 5`, `sh -c '…'`.
 
-use super::{Dialect, Word};
+use super::Word;
 
 /// A command that another one carries out.
 #[derive(Debug, PartialEq, Eq)]
@@ -8,7 +8,7 @@ pub(crate) enum WrappedCommand {
     /// Its words.
     Words(Vec<Word>),
     /// A text for a shell, as each of several that it may be.
-    Text(Vec<String>, Dialect),
+    Text(Vec<String>),
     /// A text for the shell of another host.
     Elsewhere(String, String),
     /// The words of a command in a container of this host.
@@ -16,7 +16,7 @@ pub(crate) enum WrappedCommand {
     /// The words of a command in a pod, on whichever host.
     InPod(Vec<Word>),
     /// What comes in on the standard input is for a shell.
-    Input(Dialect),
+    Input,
 }
 
 /// A command that carries out the words behind its own options and operands.
@@ -133,7 +133,7 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
             if !is_direct
                 && let Some(text) = after_option(&words[1..], "-c", &["--command", "--session-command"])
             {
-                return vec![WrappedCommand::Text(text, Dialect::Other)];
+                return vec![WrappedCommand::Text(text)];
             }
             if name != "runuser" {
                 return Vec::new();
@@ -142,20 +142,20 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
         // `sg GROUP [-c] TEXT`
         "sg" => {
             let text = words[1..].iter().filter(|word| !word[0].starts_with('-')).nth(1);
-            return Vec::from_iter(text.map(|text| WrappedCommand::Text(text.clone(), Dialect::Sh)));
+            return Vec::from_iter(text.map(|text| WrappedCommand::Text(text.clone())));
         }
         // `env -S` splits its text, and expands variables in it.
         "env" if words.get(1).is_some_and(|word| word[0].starts_with('-')) => {
             let options = &words[1..words.len().min(3)];
             if let Some(text) = after_option(options, "-S", &["--split-string"]) {
-                return vec![WrappedCommand::Text(text, Dialect::Sh)];
+                return vec![WrappedCommand::Text(text)];
             }
         }
         // What is done when the shell ends, or a signal comes.
         "trap" => {
             let text = words[1..].iter().find(|word| !word[0].starts_with('-'));
             return text
-                .map(|text| WrappedCommand::Text(text.clone(), Dialect::Same))
+                .map(|text| WrappedCommand::Text(text.clone()))
                 .into_iter()
                 .collect();
         }
@@ -167,11 +167,9 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
                 text.map(str::to_owned).collect()
             };
             let texts = words.iter().map(given).filter(|text| !text.is_empty());
-            return texts
-                .map(|text| WrappedCommand::Text(text, Dialect::Sh))
-                .collect();
+            return texts.map(WrappedCommand::Text).collect();
         }
-        "at" | "batch" => return vec![WrappedCommand::Input(Dialect::Sh)],
+        "at" | "batch" => return vec![WrappedCommand::Input],
         // `command -v reboot` only looks where it is.
         "command"
             if words
@@ -195,15 +193,12 @@ pub(crate) fn behind(words: &[Word]) -> Vec<WrappedCommand> {
         return vec![WrappedCommand::Elsewhere(host.to_owned(), joined(rest))];
     }
     if carrier.is_text {
-        return vec![WrappedCommand::Text(vec![joined(rest)], dialect_behind(name))];
+        return vec![WrappedCommand::Text(vec![joined(rest)])];
     }
     // `flock FILE -c TEXT`
     if name == "flock" && first[0] == "-c" {
         let text = rest.get(1).cloned();
-        return text
-            .map(|text| WrappedCommand::Text(text, Dialect::Other))
-            .into_iter()
-            .collect();
+        return text.map(WrappedCommand::Text).into_iter().collect();
     }
     vec![WrappedCommand::Words(rest.to_vec())]
 }
@@ -323,14 +318,6 @@ fn skip_container_options(mut words: &[Word]) -> &[Word] {
     words
 }
 
-/// `eval` goes on in the same shell; who logs in may have any.
-fn dialect_behind(name: &str) -> Dialect {
-    match name {
-        "eval" => Dialect::Same,
-        _ => Dialect::Other,
-    }
-}
-
 fn joined(words: &[Word]) -> String {
     let first: Vec<&str> = words.iter().map(|word| word[0].as_str()).collect();
     first.join(" ")
@@ -367,23 +354,19 @@ fn is_setting(word: &str) -> bool {
 }
 
 /// `sh -c TEXT`, `sh FILE WORDS…`, or what comes in.
-fn behind_shell(name: &str, words: &[Word]) -> Option<WrappedCommand> {
-    let dialect = match name {
-        "sh" | "dash" | "ash" => Dialect::Sh,
-        _ => Dialect::Other,
-    };
+fn behind_shell(_name: &str, words: &[Word]) -> Option<WrappedCommand> {
     let mut is_text = false;
     // After `-s`, the words are arguments of the program that comes in.
     if words.first().is_some_and(|word| word[0] == "-s") {
-        return Some(WrappedCommand::Input(dialect));
+        return Some(WrappedCommand::Input);
     }
     let mut rest = words.iter().enumerate();
     while let Some((index, word)) = rest.next() {
         let text = word[0].as_str();
         let Some(option) = text.strip_prefix(['-', '+']).filter(|option| !option.is_empty()) else {
             return Some(match is_text {
-                true => WrappedCommand::Text(word.clone(), dialect),
-                false if ["-", "/dev/stdin"].contains(&text) => WrappedCommand::Input(dialect),
+                true => WrappedCommand::Text(word.clone()),
+                false if ["-", "/dev/stdin"].contains(&text) => WrappedCommand::Input,
                 false => WrappedCommand::Words(words[index..].to_vec()),
             });
         };
@@ -398,7 +381,7 @@ fn behind_shell(name: &str, words: &[Word]) -> Option<WrappedCommand> {
             rest.next();
         }
     }
-    (!is_text).then_some(WrappedCommand::Input(dialect))
+    (!is_text).then_some(WrappedCommand::Input)
 }
 
 /// The word after an option, which may have further letters before it, as in `-lc`.
@@ -491,11 +474,11 @@ mod tests {
             let words: Vec<_> = text.split(' ').map(|word| vec![word.to_owned()]).collect();
             let found = behind(&words).into_iter().map(|behind| match behind {
                 WrappedCommand::Words(words) => words.concat().join(" "),
-                WrappedCommand::Text(text, _) => format!("text {}", text.concat()),
+                WrappedCommand::Text(text) => format!("text {}", text.concat()),
                 WrappedCommand::Elsewhere(host, text) => format!("{host}: {text}"),
                 WrappedCommand::Contained(words) => format!("in {}", words.concat().join(" ")),
                 WrappedCommand::InPod(words) => format!("pod {}", words.concat().join(" ")),
-                WrappedCommand::Input(_) => "input".to_owned(),
+                WrappedCommand::Input => "input".to_owned(),
             });
             assert_eq!(found.collect::<Vec<_>>().join("|"), wanted, "{text}");
         }

@@ -77,7 +77,7 @@ pub(super) fn opacity_of<'r>(commands: impl Iterator<Item = &'r Simple>, clients
         let is_wrapper = behind(&command.words).iter().any(|it| match it {
             WrappedCommand::Contained(_) | WrappedCommand::InPod(_) => false,
             // Of a script on a shell's standard input, the reading has only a here-document.
-            WrappedCommand::Input(_) => !command.input.is_empty(),
+            WrappedCommand::Input => !command.input.is_empty(),
             _ => true,
         });
         command.each_way(|words| {

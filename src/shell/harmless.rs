@@ -34,7 +34,7 @@ pub fn find_carried_out(words: &[String]) -> Option<CarriedOut> {
     let mut found = behind(&words).into_iter();
     match (found.next()?, found.next()) {
         (WrappedCommand::Words(words), None) => Some(CarriedOut::Words(words.concat())),
-        (WrappedCommand::Text(text, _), None) => Some(CarriedOut::Text(text.concat())),
+        (WrappedCommand::Text(text), None) => Some(CarriedOut::Text(text.concat())),
         (WrappedCommand::Elsewhere(host, text), None) => Some(CarriedOut::Elsewhere { host, text }),
         _ => None,
     }

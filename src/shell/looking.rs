@@ -47,7 +47,7 @@ pub(crate) fn only_looks(text: &str) -> bool {
     !reading.commands.is_empty()
         && line_looks(text)
         && find_change(&reading, &[]).is_none()
-        && super::find_unseen_statements(&reading, &[]).is_none()
+        && super::find_unseen_statements(&reading, "", &[]).is_none()
 }
 
 /// Whether a word names a program of which anything is known.

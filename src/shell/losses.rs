@@ -1,213 +1,266 @@
-//! The statuses that a command loses: as `check` foresees them, and as a host reports them.
+//! The failures that do not stop a command: as `check` foresees them, and as a host reports them.
 
-use shuck_ast::{BinaryOp, Command, Stmt, StmtSeq};
+use shuck_ast::{BinaryOp, Command, CompoundCommand, Stmt, StmtSeq, StmtTerminator};
 
-use super::WARNING_MARK;
-use super::fate::{Fate, LossKind};
-use super::instrument::instrument;
-use super::lost_variables::find_lost_variable;
-use super::outcome::{is_test, may_fail, silences_errors, tells_trouble_from_no, wrapped_program};
-use super::overwritten::find_overwritten_status;
-use super::plain::plain_words;
+use super::pipes::find_pipes;
 use super::read::parse_strictly;
-use super::retries::find_unchecked_retry;
-use super::status::{follow_statuses, scan_text};
-use super::tree::{nested_backticks, program_name, written_arguments};
-use crate::lazy_regex::LazyRegex;
-use crate::value::StatusChecks;
+use super::statuses::{
+    Statuses, begins_with_status, is_grep, is_search, last_part, sets_errexit, turns_errexit,
+};
+use super::tree::{
+    WordRole, all_statements, children, program_name, substitutions, wrapped_program, written_arguments,
+};
+use super::{PLACE_MARK, WARNING_MARK};
 
 /// A loop may fail in thousands of turns.
 const MOST_WARNINGS: usize = 10;
 
-#[derive(Debug, Default)]
-pub(crate) struct Losses {
-    /// The first offset of each kind.
-    pub kinds: Vec<(LossKind, usize)>,
-    /// The first `|` of the pipelines that a run checks.
-    pub checked_pipe: Option<usize>,
-    /// Whether the checks of those pipelines, or of the other statuses, cannot be written into the text.
-    pub pipes_do_not_fit: bool,
-    pub checks_do_not_fit: bool,
+/// Commands that do not fail, or whose failure changes nothing for the next one.
+const CERTAIN: &str = ": basename date dirname echo hostname id jobs nproc printf pwd seq set shift shopt sleep trap true \
+    umask uname unset whoami yes";
+
+/// Commands that answer a question with their status.
+const TESTS: &str = "[ cmp command getent mountpoint pidof test type which";
+
+/// How a failure gets past the prelude.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LossKind {
+    /// A statement that another follows, in a text that manages its own statuses.
+    Statement,
+    /// The `a` of `a && b`, or of `! a`, if another statement follows.
+    Condition,
+    /// `$( )` in an argument.
+    Substitution,
+    /// A command before a single `grep`, which takes its failure for a no.
+    Grep,
 }
 
-pub(crate) fn find_losses(text: &str) -> Losses {
-    if plain_words(text).is_some() {
-        return Losses::default();
-    }
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Loss {
+    pub kind: LossKind,
+    pub at: usize,
+    /// Whether it stands at a `;` of a single line without blocks.
+    pub is_at_semicolon: bool,
+}
+
+/// The first loss of each kind.
+pub(crate) fn find_losses(text: &str) -> Vec<Loss> {
     let Ok(body) = parse_strictly(text) else {
-        return Losses::default();
+        return Vec::new();
     };
-    let mut statuses = scan_text(&body, text, true);
-    let mut ending = statuses
-        .sites
+    let statements = all_statements(&body);
+    let is_set = |statement: &Stmt| program_name(statement, text).as_deref() == Some("set");
+    // Whoever says `set +e` drops statuses on purpose.
+    if statements
         .iter()
-        .filter(|(_, it)| it.fate == Fate::Final && !it.in_subshell);
-    // A failed `cd` has a status of its own.
-    let is_change = |it: &Stmt| {
-        may_fail(it, text) && !is_test(it, text) && program_name(it, text).as_deref() != Some("cd")
-    };
-    if ending.next_back().is_some()
-        && let Some(((start, _), _)) = ending.find(|(_, it)| is_change(it.statement))
+        .any(|(it, _)| is_set(it) && turns_errexit('+', &written_arguments(it, text)))
     {
-        statuses.losses.insert(LossKind::EarlierStatement, *start);
+        return Vec::new();
     }
-    for ((start, _), site) in &statuses.sites {
-        let statement = site.statement;
-        if site.is_denied
-            && tells_trouble_from_no(statement, text)
-            && silences_errors(statement, text)
-            && wrapped_program(statement, text).as_deref() != Some("pgrep")
+    let statuses = Statuses::of(&body, text);
+    let mut search = Search {
+        text,
+        goes_on: (statuses.is_managed && !statements.iter().any(|(it, _)| sets_errexit(it, text)))
+            .then_some(LossKind::Statement),
+        is_one_line: !text.contains('\n')
+            && !statements.iter().any(|(it, _)| {
+                is_set(it) || matches!(it.command, Command::Compound(_) | Command::Function(_))
+            }),
+        found: Vec::new(),
+    };
+    search.sequence(&body, false);
+    for pipe in find_pipes(&statements) {
+        if let [first, last] = pipe.parts[..]
+            && is_grep(&wrapped_program(last, text))
+            && may_fail(first, text)
+            && !statuses.has_own_pipes
         {
-            statuses.losses.entry(LossKind::SilencedError).or_insert(*start);
-        }
-        if loses_status_at_exit(statement, &body, text) {
-            statuses.losses.entry(LossKind::Trap).or_insert(*start);
+            search.note(LossKind::Grep, pipe.signs[0]);
         }
     }
-    if let Some(at) = find_overwritten_status(&body, text) {
-        statuses.losses.insert(LossKind::Overwritten, at);
-    }
-    if let Some(at) = find_lost_variable(&body, text) {
-        statuses.losses.insert(LossKind::Variable, at);
-    }
-    if let Some(at) = find_unchecked_retry(&body, text) {
-        statuses.losses.insert(LossKind::Retry, at);
-    }
-    // `jobs` may no longer list a job that has failed.
-    if let Some(at) = text
-        .find(" in $(jobs -")
-        .filter(|at| text[*at..].contains("wait ") && !text[*at..].contains("kill "))
-    {
-        statuses.losses.entry(LossKind::Background).or_insert(at);
-    }
-    let checks_do_not_fit = instrument(text, true, StatusChecks::Question).is_none();
-    Losses {
-        kinds: statuses.losses.into_iter().collect(),
-        checked_pipe: statuses.pipelines.keys().next().copied(),
-        pipes_do_not_fit: checks_do_not_fit && instrument(text, true, StatusChecks::None).is_none(),
-        checks_do_not_fit: checks_do_not_fit || !nested_backticks(&body, text).is_empty(),
-    }
+    let mut found = search.found;
+    found.sort_by_key(|loss| (loss.kind, loss.at));
+    found.dedup_by_key(|loss| loss.kind);
+    found
 }
 
-/// Whether a statement sets an `EXIT` trap whose failure the shell ignores. One that only tidies up does not count.
-fn loses_status_at_exit(statement: &Stmt, whole: &StmtSeq, text: &str) -> bool {
-    static ERREXIT: LazyRegex = LazyRegex::new(r"\bset ([-+]\w+ )*[-+](\w*e|o errexit)");
-    let [code, signals @ ..] = &written_arguments(statement, text)[..] else {
-        return false;
-    };
-    let is_at_exit = signals.contains(&"EXIT") || signals.contains(&"0");
-    if program_name(statement, text).as_deref() != Some("trap") || !is_at_exit || *code == "-" {
-        return false;
-    }
-    let code = code
-        .strip_prefix(['\'', '"'])
-        .and_then(|it| it.strip_suffix(['\'', '"']))
-        .unwrap_or(code);
-    let has_pipe = code.contains('|') && !code.contains("||");
-    let functions = whole.iter().filter_map(|it| match &it.command {
-        Command::Function(function) => Some(function.span.slice(text)),
-        _ => None,
-    });
-    let code = &Vec::from_iter(functions.chain([code])).join("\n");
-    let Ok(body) = parse_strictly(code) else {
-        return false;
-    };
-    let statuses = follow_statuses(&body, code);
-    // A run checks the pipes of a function.
-    if has_pipe && !statuses.pipelines.is_empty() && !text.contains("pipefail") {
-        return true;
-    }
-    !ERREXIT.is_match(text)
-        && statuses.sites.values().any(|site| {
-            let name = wrapped_program(site.statement, code).unwrap_or_default();
-            matches!(site.fate, Fate::Final | Fate::Lost(..))
-                && !site.is_call
-                && may_fail(site.statement, code)
-                && !is_test(site.statement, code)
-                && !["kill", "rm", "rmdir"].contains(&name.as_str())
-        })
+struct Search<'t> {
+    text: &'t str,
+    /// Why the text goes on after a failed statement at this place, if it does.
+    goes_on: Option<LossKind>,
+    is_one_line: bool,
+    found: Vec<Loss>,
 }
 
-/// Whether a sign before a command would apply only to its first part. `&&` reaches all of a chain of `&&`.
-pub(crate) fn comes_apart(text: &str, follows_and: bool) -> bool {
-    let Ok(body) = parse_strictly(text) else {
-        return false;
-    };
-    let mut statement = body.first();
-    while let Some(Command::Binary(list)) = statement.map(|it| &it.command) {
-        if list.op == BinaryOp::Or || (list.op == BinaryOp::And && !follows_and) {
-            return true;
+impl Search<'_> {
+    fn note(&mut self, kind: LossKind, at: usize) {
+        self.found.push(Loss {
+            kind,
+            at,
+            is_at_semicolon: false,
+        });
+    }
+
+    /// `is_followed` says whether more runs after the last of these statements.
+    fn sequence(&mut self, body: &StmtSeq, is_followed: bool) {
+        for (index, statement) in body.iter().enumerate() {
+            let next = body.as_slice().get(index + 1);
+            let is_used = matches!(statement.terminator, Some(StmtTerminator::Background(_)))
+                || next.is_some_and(|next| begins_with_status(next, self.text));
+            let count = self.found.len();
+            self.statement(statement, !is_used && (is_followed || next.is_some()));
+            let Some(sign) = statement.terminator_span.filter(|_| self.is_one_line) else {
+                continue;
+            };
+            for loss in self.found[count..]
+                .iter_mut()
+                .filter(|loss| loss.kind <= LossKind::Condition)
+            {
+                (loss.at, loss.is_at_semicolon) = (sign.start.offset(), true);
+            }
         }
-        statement = Some(&list.left);
     }
-    body.len() > 1
-}
 
-/// Whether a command is one pipeline.
-pub(crate) fn is_pipe(text: &str) -> bool {
-    let Ok(body) = parse_strictly(text) else {
-        return false;
-    };
-    matches!(body.first().map(|it| &it.command), Some(Command::Binary(it)) if super::tree::is_pipe(it.op))
-}
-
-/// Whether a text chooses its way by a status. Then only its standard error tells an error from a no.
-pub(crate) fn has_fallback(text: &str) -> bool {
-    if !["||", "if ", "while ", "until ", "! "]
-        .iter()
-        .any(|it| text.contains(it))
-    {
-        return false;
+    fn statement(&mut self, statement: &Stmt, is_followed: bool) {
+        let (text, start) = (self.text, statement.span.start.offset());
+        if statement.negated && is_followed {
+            return self.note(LossKind::Condition, start);
+        }
+        for (role, substitution) in substitutions(statement) {
+            let is_assigned =
+                role == WordRole::Assigned && program_name(statement, text).as_deref() == Some("");
+            if !is_assigned && substitution.body.iter().any(|inner| may_fail(inner, text)) {
+                self.note(LossKind::Substitution, substitution.at.start);
+            }
+            self.sequence(substitution.body, false);
+        }
+        match &statement.command {
+            Command::Binary(list) if list.op == BinaryOp::Or => self.statement(&list.right, is_followed),
+            Command::Binary(list) if list.op == BinaryOp::And => {
+                if is_followed && may_fail(&list.left, text) {
+                    self.note(LossKind::Condition, list.op_span.start.offset());
+                }
+                let outer = self.goes_on.replace(LossKind::Condition);
+                self.statement(&list.left, false);
+                self.goes_on = outer;
+                self.statement(&list.right, is_followed);
+            }
+            Command::Compound(CompoundCommand::BraceGroup(body) | CompoundCommand::Subshell(body)) => {
+                self.sequence(body, is_followed);
+            }
+            Command::Compound(CompoundCommand::If(branch)) => {
+                branch
+                    .condition
+                    .iter()
+                    .for_each(|test| self.statement(test, false));
+                let further = branch.elif_branches.iter().map(|(_, body)| body);
+                for body in [&branch.then_branch]
+                    .into_iter()
+                    .chain(further)
+                    .chain(&branch.else_branch)
+                {
+                    self.sequence(body, is_followed);
+                }
+            }
+            Command::Compound(CompoundCommand::Case(case)) => {
+                case.cases
+                    .iter()
+                    .for_each(|item| self.sequence(&item.body, is_followed));
+            }
+            Command::Compound(CompoundCommand::For(turns)) => self.sequence(&turns.body, true),
+            Command::Compound(CompoundCommand::While(turns)) => self.sequence(&turns.body, true),
+            Command::Compound(CompoundCommand::Until(turns)) => self.sequence(&turns.body, true),
+            _ => {
+                let is_command = matches!(statement.command, Command::Simple(_) | Command::Binary(_));
+                if let Some(kind) = self.goes_on
+                    && is_followed
+                    && is_command
+                    && may_fail(statement, text)
+                {
+                    self.note(kind, start);
+                }
+                children(statement)
+                    .into_iter()
+                    .for_each(|inner| self.statement(inner, false));
+            }
+        }
     }
-    parse_strictly(text).is_ok_and(|body| {
-        let statuses = follow_statuses(&body, text);
-        let mut choices = statuses
-            .sites
-            .values()
-            .filter(|it| matches!(it.fate, Fate::Handled | Fate::Tested));
-        choices.any(|it| !is_silent_test(it.statement, text))
-    })
 }
 
-/// `test -f FILE` and its like never complain.
-fn is_silent_test(statement: &Stmt, text: &str) -> bool {
-    let arguments = written_arguments(statement, text);
-    matches!(program_name(statement, text).as_deref(), Some("[" | "test"))
-        && arguments
-            .iter()
-            .find(|it| **it != "!")
-            .is_some_and(|it| it.starts_with('-'))
+/// Whether a statement may fail, other than by saying no, or in a way that always stops the command.
+fn may_fail(statement: &Stmt, text: &str) -> bool {
+    match &statement.command {
+        _ if statement.negated => false,
+        Command::Binary(list) if list.op == BinaryOp::Or => may_fail(&list.right, text),
+        Command::Binary(list) if list.op == BinaryOp::And => {
+            may_fail(&list.left, text) || may_fail(&list.right, text)
+        }
+        Command::Binary(pipe) => {
+            !is_search(&wrapped_program(last_part(statement), text))
+                && (may_fail(&pipe.left, text) || may_fail(&pipe.right, text))
+        }
+        Command::Simple(_) if program_name(statement, text).as_deref() == Some("") => {
+            let all = substitutions(statement);
+            all.iter()
+                .any(|(_, it)| it.body.iter().any(|inner| may_fail(inner, text)))
+        }
+        Command::Simple(_) => {
+            let program = wrapped_program(statement, text);
+            let is_listed = CERTAIN.split(' ').chain(TESTS.split(' ')).any(|it| it == program);
+            let is_question = written_arguments(statement, text)
+                .iter()
+                .any(|it| it.starts_with("is-"));
+            !(is_listed || is_question || is_search(&program) || program == "cd")
+        }
+        _ => children(statement).into_iter().any(|inner| may_fail(inner, text)),
+    }
 }
 
-/// Whether standard error is worth a note. A check's warning has its own, and a trace of `set -x` may show passwords.
+/// Whether a text is a single statement, and neither a list nor a pipe.
+pub(crate) fn is_one_command(text: &str) -> bool {
+    parse_strictly(text)
+        .is_ok_and(|body| matches!(body.as_slice(), [only] if !matches!(only.command, Command::Binary(_))))
+}
+
+/// Whether standard error is worth a note. A warning of the prelude has its own, and `set -x` may show passwords.
 pub(crate) fn is_complaint(errors: &str) -> bool {
-    !errors.trim().is_empty()
-        && !errors.contains(WARNING_MARK)
-        && !errors.lines().any(|it| it.starts_with('+'))
+    let mut lines = errors
+        .lines()
+        .filter(|line| !line.trim().is_empty() && !line.starts_with(PLACE_MARK));
+    lines.next().is_some() && !errors.contains(WARNING_MARK) && !errors.lines().any(|it| it.starts_with('+'))
 }
 
-/// Complaints that end with the same cause share one note.
-pub(crate) fn complaint_topic(complaint: &str) -> String {
-    let cause = complaint.rsplit(": ").next().unwrap_or_default();
-    cause.replace(|it: char| !it.is_ascii_alphabetic(), "")
-}
-
-/// Removes the warnings of the checks from a command's standard error, and returns the different ones.
+/// Removes the warnings of the prelude from a command's standard error, and returns the different ones.
 pub(crate) fn take_warnings(errors: &mut String) -> Vec<String> {
     let mut warnings = Vec::new();
-    if !errors.contains(WARNING_MARK) {
-        return warnings;
-    }
-    for line in std::mem::take(errors).split_inclusive('\n') {
-        let Some((before, warning)) = line.split_once(WARNING_MARK) else {
-            errors.push_str(line);
-            continue;
-        };
-        errors.push_str(before);
-        let warning = warning.trim_end().to_owned();
+    for warning in take_marked(errors, WARNING_MARK) {
         if warnings.len() < MOST_WARNINGS && !warnings.contains(&warning) {
             warnings.push(warning);
         }
     }
     warnings
+}
+
+/// Removes the places of failures from a command's standard error, and names the last: `line 2, part 1 of a pipe, tar`.
+pub(crate) fn take_place(errors: &mut String) -> Option<String> {
+    let mut places = take_marked(errors, PLACE_MARK);
+    let last = places.pop()?;
+    // A failed pipe reports its part, and then its line. The program's name is the only word that is not quorate's.
+    match places.pop() {
+        Some(part) if last.starts_with("line") && part.starts_with("part") => Some(format!("{last}, {part}")),
+        _ => Some(last),
+    }
+}
+
+fn take_marked(errors: &mut String, mark: &str) -> Vec<String> {
+    let mut marked = Vec::new();
+    if !errors.contains(mark) {
+        return marked;
+    }
+    for line in std::mem::take(errors).split_inclusive('\n') {
+        let (before, after) = line.split_once(mark).unzip();
+        errors.push_str(before.unwrap_or(line));
+        marked.extend(after.map(|it| it.trim_end().to_owned()));
+    }
+    marked
 }

@@ -1,34 +1,22 @@
-# shellcheck shell=sh
-# These lines are joined into one, so each statement ends with a semicolon.
+# shellcheck shell=bash
+# Follows `prelude.sh`, in the same form, for a command that calls sudo.
 
-# `_qd STATUS WORD…` returns the status of these words, but 126 for a 1 if their sudo has not run its command.
-_qd() {
-  [ "$1" = 1 ] || return "$1";
-  shift;
-  # No subshell: without a terminal, sudo remembers a password for its parent process only.
-  _qdr "$@" >/dev/null 2>&1 </dev/null && return 1;
-  # sudo may not remember a password that it has read, and then cannot be asked.
-  case $_qdx in *S*) ;; *) return 126 ;; esac;
-  command echo 'WARNING_MARKsudo -S may have refused its command, which looks like a no; write "as root" instead' >&2;
-  return 1;
-};
-
-# The same for words that must be expanded only once: it also runs them.
-_qdw() { "$@" || _qd "$?" "$@"; };
+# sudo ends with 1 both if it refuses and if its command says no. Only sudo itself can tell which.
+if _qS=$(type -P sudo); then
+  sudo() {
+    command sudo "$@" && return 0;
+    _qr=$? _qc="sudo $*";
+    [ "$_qr" = 1 ] || return "$_qr";
+    # No subshell: without a terminal, sudo remembers a password for its parent process only.
+    if _qo && ! _qh sudo && ! _qdr "$_qS" "$@" >/dev/null 2>&1 </dev/null; then
+      _qs 126 "sudo has refused its command; to test sudo itself, write sudo -n true";
+    fi;
+    return 1;
+  };
+fi;
 
 # Whether sudo would run the command. $_qdo refers to its options, and $_qdx has the letters of those that matter.
 _qdr() {
-  # Only wrappers and their options may come first, because `sudo` is also a group and a package.
-  while :; do
-    [ "$#" -gt 1 ] || return 0;
-    case ${1##*/} in
-      sudo) break ;;
-      command | env | ionice | nice | nohup | setsid | stdbuf | taskset | time | timeout | [-0-9]* | KILL | TERM | SIG*) ;;
-      flock | *.lock) ;;
-      *) case $1 in *=*) ;; *) return 0 ;; esac ;;
-    esac;
-    shift;
-  done;
   _qdo='' _qdn=1 _qdu='' _qdg='' _qdx='' _qdv='' _qde='';
   for _qw; do
     [ "$_qdo" ] || { _qdo=-n _qdp=$1; continue; };
@@ -37,7 +25,6 @@ _qdr() {
         _qdv=${_qw#--};
         case $_qw in *=*) _qw=${_qw#*=} ;; *) _qw=- ;; esac ;;
       --login | --shell) _qdx=s$_qdx ;;
-      --stdin) _qdx=S$_qdx ;;
       --list | --validate | --version) return 0 ;;
       --preserve-env=LANG | LANG*=* | LC_*=* | DISPLAY=* | TERM=* | TZ=*) ;;
       --preserve-env*) _qde="$_qde ${_qw#*=}" ;;

@@ -1,4 +1,3 @@
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -6,9 +5,6 @@ use crate::diagnostic::Span;
 
 /// The first of the private characters that stand for values while a text is read.
 const FIRST_MARK: u32 = 0xF_0000;
-
-/// The marks from here on stand for what the shell has made of a value.
-const FIRST_DERIVED: u32 = 0xF_8000;
 
 /// Stands for what nothing is known of: what the shell itself puts in, or a value of the run.
 pub(crate) const UNKNOWN: char = '\u{FFFFD}';
@@ -46,10 +42,38 @@ impl CommandText {
         self.text.push_str(text);
     }
 
+    /// The same for a text whose escapes and indentation are gone. Each line keeps its place in what is `written` at `at`.
+    pub(crate) fn add_lines(&mut self, text: &str, written: &str, at: Span) {
+        if !text.contains('\n') || written.is_empty() {
+            return self.add_text(text, at);
+        }
+        let mut rest = written;
+        for line in text.split_inclusive('\n') {
+            let mut start = None;
+            for letter in line.chars() {
+                // An escape such as `\t` stands for a control character.
+                let found = rest.find(|it| it == letter || (letter.is_control() && it == '\\'));
+                let Some(offset) = found else { continue };
+                if !letter.is_whitespace() {
+                    start.get_or_insert(written.len() - rest.len() + offset);
+                }
+                rest = &rest[offset + rest[offset..].chars().next().map_or(0, char::len_utf8)..];
+            }
+            let end = written[..written.len() - rest.len()].trim_end().len();
+            let start = start.unwrap_or(end).min(end);
+            let code = line.trim();
+            let indentation = line.len() - line.trim_start().len();
+            let [start, end] = [start, end].map(|offset| at.start + offset as u32);
+            self.add_text(&line[..indentation], Span::new(start, start));
+            self.add_text(code, Span::new(start, end));
+            self.add_text(&line[indentation + code.len()..], Span::new(end, end));
+        }
+    }
+
     /// Adds a value: one word, which is one of `known`, or which nothing is known of.
     pub(crate) fn add_value(&mut self, known: Option<Arc<Vec<String>>>, at: Span) {
         let index = FIRST_MARK + self.values.len() as u32;
-        let mark = char::from_u32(index).filter(|_| index < FIRST_DERIVED);
+        let mark = char::from_u32(index).filter(|mark| *mark < NODE);
         let mark = mark.unwrap_or(UNKNOWN);
         self.add_piece(mark.len_utf8(), at);
         self.text.push(mark);
@@ -92,26 +116,16 @@ impl CommandText {
         }
     }
 
-    /// The text with the first word that each value is known to be.
-    pub(crate) fn with_known_values(&self) -> String {
-        let spell = |letter| match self.value(letter) {
-            Some([word, ..]) => crate::value::quote(word).to_string(),
-            _ => String::from(letter),
-        };
-        self.text.chars().map(spell).collect()
-    }
-
-    /// The same text, as if all of it were written at one place.
-    pub(crate) fn moved_to(&self, at: Span) -> CommandText {
-        let mut moved = self.clone();
-        moved.pieces.iter_mut().for_each(|piece| piece.at = at);
-        moved
-    }
-
     /// What the value behind a mark may be.
     pub(super) fn value(&self, mark: char) -> Option<&[String]> {
         let index = u32::from(mark).checked_sub(FIRST_MARK)?;
         self.values.get(index as usize)?.as_deref().map(Vec::as_slice)
+    }
+
+    /// Where the rest of the line is written that has this offset.
+    pub(crate) fn place_line(&self, start: usize) -> Span {
+        let line = self.text.get(start..).and_then(|rest| rest.lines().next());
+        self.place(&(start..start + line.map_or(0, str::len)))
     }
 
     /// Where a stretch of the text is written; of a part in which escapes moved the letters, all of it.
@@ -139,29 +153,6 @@ impl CommandText {
 /// Whether a letter stands for a part of a word that is not written out.
 pub(crate) fn is_mark(letter: char) -> bool {
     (FIRST_MARK..=u32::from(UNKNOWN)).contains(&u32::from(letter))
-}
-
-/// Whether a word is nothing but a value, which has its quotes.
-pub(super) fn is_quoted_value(word: &str) -> bool {
-    word.parse::<char>()
-        .is_ok_and(|it| (FIRST_MARK..FIRST_DERIVED).contains(&u32::from(it)))
-}
-
-/// The mark for what the shell makes of a value, by `read` or `${name%.log}`. That may have lost its special characters.
-pub(super) fn derived_mark(mark: char) -> char {
-    let code = u32::from(mark);
-    let shifted = char::from_u32(code + (FIRST_DERIVED - FIRST_MARK)).filter(|it| *it < NODE);
-    shifted
-        .filter(|_| (FIRST_MARK..FIRST_DERIVED).contains(&code))
-        .unwrap_or(mark)
-}
-
-/// The values of a text as derived ones, with one letter for all its other text. `None` if it has no value.
-pub(super) fn derived(text: &str) -> Option<String> {
-    let is_value = |it: &char| is_mark(*it) && *it < NODE;
-    let marks = BTreeSet::from_iter(text.chars().filter(is_value).map(derived_mark));
-    let other = text.chars().any(|it| !is_value(&it)).then_some(UNKNOWN);
-    (!marks.is_empty()).then(|| marks.into_iter().chain(other).collect())
 }
 
 #[cfg(test)]

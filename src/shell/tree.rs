@@ -9,7 +9,7 @@ use shuck_ast::{
     WordPartNode,
 };
 
-use super::own_name;
+use super::behind::{WrappedCommand, behind, own_name};
 
 /// What a word is to its statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,10 +29,6 @@ pub(super) struct Substitution<'t> {
     pub body: &'t StmtSeq,
     pub at: Range<usize>,
     pub has_backticks: bool,
-    /// Whether it stands in an argument or assignment by itself: not in quotes, nor in another expansion.
-    pub is_bare: bool,
-    /// Whether the shell always runs it to its end before the statement.
-    pub is_eager: bool,
 }
 
 pub(super) fn range(span: Span) -> Range<usize> {
@@ -176,7 +172,7 @@ pub(super) fn substitutions(statement: &Stmt) -> Vec<(WordRole, Substitution<'_>
     let mut all = Vec::new();
     for (role, word) in words(statement) {
         let mut found = Vec::new();
-        in_parts(&word.parts, (true, true), &mut found);
+        in_parts(&word.parts, &mut found);
         all.extend(found.into_iter().map(|it| (role, it)));
     }
     let mut found = Vec::new();
@@ -186,16 +182,14 @@ pub(super) fn substitutions(statement: &Stmt) -> Vec<(WordRole, Substitution<'_>
                 body,
                 at: range(part.span),
                 has_backticks: *syntax == CommandSubstitutionSyntax::Backtick,
-                is_bare: false,
-                is_eager: true,
             }),
             HeredocBodyPart::ArithmeticExpansion {
                 expression_word_ast: word,
                 ..
-            } => in_parts(&word.parts, (false, true), &mut found),
+            } => in_parts(&word.parts, &mut found),
             HeredocBodyPart::Parameter(parameter) => {
                 if let Some(word) = operand(parameter) {
-                    in_parts(&word.parts, (false, false), &mut found);
+                    in_parts(&word.parts, &mut found);
                 }
             }
             HeredocBodyPart::Literal(_) | HeredocBodyPart::Variable(_) => {}
@@ -203,33 +197,6 @@ pub(super) fn substitutions(statement: &Stmt) -> Vec<(WordRole, Substitution<'_>
     }
     all.extend(found.into_iter().map(|it| (WordRole::Other, it)));
     all
-}
-
-/// Where a statement has a substitution that `substitutions` cannot show, as in `(( ))` or `${name/a/$(b)}`.
-pub(super) fn hidden_substitutions(statement: &Stmt, source: &str) -> Vec<usize> {
-    fn collect(parts: &[WordPartNode], places: &mut Vec<Range<usize>>) {
-        for part in parts {
-            match &part.kind {
-                WordPart::Literal(_) | WordPart::SingleQuoted { .. } => {}
-                WordPart::DoubleQuoted { parts, .. } => collect(parts, places),
-                _ => places.push(range(part.span)),
-            }
-        }
-    }
-    let mut places = Vec::from_iter(arithmetic_head(statement));
-    for (_, word) in words(statement) {
-        collect(&word.parts, &mut places);
-    }
-    let shown = substitutions(statement);
-    let mut found = Vec::new();
-    for place in places {
-        let text = source.get(place.clone()).unwrap_or_default();
-        let openings = text.match_indices("$(").chain(text.match_indices('`'));
-        let own = openings.filter(|(at, _)| !text[*at..].starts_with("$(("));
-        found.extend(own.map(|(at, _)| place.start + at));
-    }
-    found.retain(|at| !shown.iter().any(|(_, it)| it.at.contains(at)));
-    found
 }
 
 /// Where `(( ))`, or the head of a `for (( ))`, stands.
@@ -243,11 +210,7 @@ fn arithmetic_head(statement: &Stmt) -> Option<Range<usize>> {
     }
 }
 
-fn in_parts<'t>(
-    parts: &'t [WordPartNode],
-    (is_bare, is_eager): (bool, bool),
-    found: &mut Vec<Substitution<'t>>,
-) {
+fn in_parts<'t>(parts: &'t [WordPartNode], found: &mut Vec<Substitution<'t>>) {
     for part in parts {
         let at = range(part.span);
         match &part.kind {
@@ -255,30 +218,26 @@ fn in_parts<'t>(
                 body,
                 at,
                 has_backticks: *syntax == CommandSubstitutionSyntax::Backtick,
-                is_bare,
-                is_eager,
             }),
             WordPart::ProcessSubstitution { body, .. } => found.push(Substitution {
                 body,
                 at,
                 has_backticks: false,
-                is_bare: false,
-                is_eager: false,
             }),
-            WordPart::DoubleQuoted { parts, .. } => in_parts(parts, (false, is_eager), found),
+            WordPart::DoubleQuoted { parts, .. } => in_parts(parts, found),
             WordPart::ArithmeticExpansion {
                 expression_word_ast: word,
                 ..
-            } => in_parts(&word.parts, (false, is_eager), found),
+            } => in_parts(&word.parts, found),
             WordPart::Parameter(parameter) => {
                 if let Some(word) = operand(parameter) {
-                    in_parts(&word.parts, (false, false), found);
+                    in_parts(&word.parts, found);
                 }
             }
             WordPart::ParameterExpansion {
                 operand_word_ast: Some(word),
                 ..
-            } => in_parts(&word.parts, (false, false), found),
+            } => in_parts(&word.parts, found),
             _ => {}
         }
     }
@@ -332,34 +291,6 @@ pub(super) fn all_statements(body: &StmtSeq) -> Vec<(&Stmt, bool)> {
     all
 }
 
-/// Where backticks stand inside backticks. Text that is added there would need other escapes.
-pub(super) fn nested_backticks(body: &StmtSeq, source: &str) -> Vec<Range<usize>> {
-    if !source.contains("\\`") {
-        return Vec::new();
-    }
-    let statements = all_statements(body);
-    let outer = statements.iter().filter(|(_, in_backticks)| !in_backticks);
-    let outer = outer
-        .flat_map(|(it, _)| substitutions(it))
-        .filter(|(_, it)| it.has_backticks);
-    let mut pairs = Vec::new();
-    for (_, it) in outer {
-        let text = source.get(it.at.clone()).unwrap_or_default();
-        let signs = Vec::from_iter(text.match_indices("\\`").map(|(at, _)| it.at.start + at));
-        pairs.extend(signs.chunks_exact(2).map(|pair| pair[0]..pair[1] + 2));
-    }
-    pairs
-}
-
-/// Whether a statement is an `if`, a `case` or a loop.
-pub(super) fn is_block(statement: &Stmt) -> bool {
-    use CompoundCommand::{ArithmeticFor, Case, For, If, Until, While};
-    matches!(
-        statement.command,
-        Command::Compound(If(_) | For(_) | ArithmeticFor(_) | While(_) | Until(_) | Case(_))
-    )
-}
-
 /// Collects the parts of a pipeline, and the places of the signs between them.
 pub(super) fn flatten<'s>(statement: &'s Stmt, parts: &mut Vec<&'s Stmt>, signs: &mut Vec<usize>) {
     match &statement.command {
@@ -382,12 +313,6 @@ pub(super) fn runs_computed_code(statement: &Stmt, source: &str) -> bool {
         return written_arguments(statement, source).concat().contains(['$', '`']);
     }
     name.trim_start_matches('"').starts_with('$') && !name.contains('/')
-}
-
-/// Whether a statement runs code that the text does not show, which may define or call any function.
-pub(super) fn runs_unseen_code(statement: &Stmt, source: &str) -> bool {
-    matches!(program_name(statement, source).as_deref(), Some("." | "source"))
-        || runs_computed_code(statement, source)
 }
 
 /// The variables that a statement's own words and here-documents expand as `$name` or `${name}`.
@@ -458,20 +383,8 @@ pub(super) fn with_inner(statement: &Stmt) -> Vec<&Stmt> {
     all
 }
 
-/// The statement whose status `( … )` or `{ …; }` gives, or any other statement itself.
-pub(super) fn last_in_brackets(statement: &Stmt) -> &Stmt {
-    match &statement.command {
-        Command::Compound(CompoundCommand::Subshell(body) | CompoundCommand::BraceGroup(body))
-            if statement.redirects.is_empty() =>
-        {
-            body.last().map_or(statement, last_in_brackets)
-        }
-        _ => statement,
-    }
-}
-
-/// The name and body of each function that a text defines.
-pub(super) fn defined_functions<'t>(body: &'t StmtSeq, source: &'t str) -> Vec<(&'t str, &'t Stmt)> {
+/// The functions that a text defines.
+pub(super) fn defined_functions<'t>(body: &'t StmtSeq, source: &'t str) -> Vec<&'t str> {
     let mut found = Vec::new();
     for (statement, _) in all_statements(body) {
         if let Command::Function(function) = &statement.command {
@@ -480,17 +393,44 @@ pub(super) fn defined_functions<'t>(body: &'t StmtSeq, source: &'t str) -> Vec<(
                 .entries
                 .iter()
                 .map(|it| it.word.span.slice(source));
-            found.extend(names.map(|name| (name, &*function.body)));
+            found.extend(names);
         }
     }
     found
 }
 
-/// Whether a check may expand a word once more: that runs nothing, counts nothing and adds no line.
-pub(super) fn is_repeatable(word: &str) -> bool {
-    let has_arithmetic = word.contains("${") && ["++", "--", "="].iter().any(|it| word.contains(it));
-    !has_arithmetic
-        && !["$(", "$[", "<(", ">(", "`", "\n", "$?"]
-            .iter()
-            .any(|it| word.contains(it))
+/// What stands beside `-eq` and its like in `[[ ]]`, where bash evaluates it.
+pub(super) fn numeric_operands(test: &ConditionalExpr, source: &str) -> Vec<Range<usize>> {
+    match test {
+        ConditionalExpr::Binary(both)
+            if ["-eq", "-ne", "-gt", "-ge", "-lt", "-le"].contains(&both.op_span.slice(source)) =>
+        {
+            vec![range(both.left.span()), range(both.right.span())]
+        }
+        ConditionalExpr::Binary(both) => [&both.left, &both.right]
+            .into_iter()
+            .flat_map(|it| numeric_operands(it, source))
+            .collect(),
+        ConditionalExpr::Unary(one) => numeric_operands(&one.expr, source),
+        ConditionalExpr::Parenthesized(one) => numeric_operands(&one.expr, source),
+        _ => Vec::new(),
+    }
+}
+
+/// The program that does the work, behind `sudo`, `nice`, `timeout` and their like. Empty if the text does not name it.
+pub(super) fn wrapped_program(statement: &Stmt, source: &str) -> String {
+    let Some(name) = program_name(statement, source) else {
+        return String::new();
+    };
+    let arguments = written_arguments(statement, source)
+        .into_iter()
+        .map(str::to_owned);
+    let mut words = Vec::from_iter(std::iter::once(name).chain(arguments).map(|word| vec![word]));
+    while let Some(WrappedCommand::Words(inner)) = behind(&words).into_iter().next() {
+        if inner.is_empty() || inner.len() >= words.len() {
+            break;
+        }
+        words = inner;
+    }
+    own_name(&words[0][0]).to_owned()
 }

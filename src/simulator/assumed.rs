@@ -96,7 +96,7 @@ pub(super) fn is_beyond_model(world: &World, host: usize, words: &[String]) -> b
             let mut services = world.hosts.iter().flat_map(|host| host.services.keys());
             !services.any(|service| service.contains(name.as_str()))
         }),
-        "df" | "uname" => true,
+        "uname" => true,
         _ => false,
     }
 }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::pstorage::{client_tools, tool};
-use super::task::{Progress, Task, print};
-use super::tools::{copies, edits, filters, host, network, packages, services};
+use super::task::{Progress, Task, print, quiet};
+use super::tools::{edits, filters, host, network, packages, services};
 use super::world::World;
 
 impl World {
@@ -40,11 +40,17 @@ impl World {
             "yum" | "dnf" | "apt" | "apt-get" | "zypper" => packages::run_manager(self, task),
             "rpm" => packages::run_rpm(self, task),
             "simulated-services" => print(self.write_declared()),
+            // Whether a name fits one of the patterns in the next word.
+            "simulated-match" => match task.arguments()[..] {
+                [name, patterns] => quiet(i32::from(
+                    !patterns.split_whitespace().any(|it| crate::check::meet(it, name)),
+                )),
+                _ => Progress::Unknown,
+            },
             "ip" | "ifup" | "ifdown" | "ifconfig" => network::run_network(self, task, name),
-            "cp" | "mv" | "ln" | "sed" | "tee" | "truncate" | "chmod" | "chown" | "install" | "rmdir" => {
+            "cp" | "mv" | "ln" | "tee" | "truncate" | "chmod" | "chown" | "install" | "rmdir" => {
                 edits::edit(self, task, name)
             }
-            "diff" | "sha256sum" => copies::run(self, task, name),
             _ => host::run_tool(self, task, name),
         }
     }

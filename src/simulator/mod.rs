@@ -269,7 +269,7 @@ impl SimulatedCluster {
             _ => {}
         }
         let shell = Shell {
-            checks_pipes: request.command.checks_pipes,
+            is_checked: request.command.shell == crate::value::Shell::Checked,
             is_assumed: request.command.is_own.then(Rc::default),
             ..self.shell(host, deadline, false, boot_count)
         };
@@ -350,7 +350,7 @@ impl SimulatedCluster {
             asked: Vec::new(),
             has_cut_off: Rc::default(),
             course: Rc::default(),
-            checks_pipes: false,
+            is_checked: false,
             is_assumed: None,
         }
     }

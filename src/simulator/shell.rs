@@ -12,7 +12,9 @@ use super::tools::transfers::{self, FILES};
 use super::virtual_clock::VirtualClock;
 use super::world::World;
 use crate::shell::literal::{Block, Joint, Pipeline, Simple, Sink, Unread, read_literal};
-use crate::shell::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
+use crate::shell::{
+    CarriedOut, PartRule, find_carried_out, is_grep, is_harmless, is_harmless_text, own_name, stops_early,
+};
 use crate::transport::{Clock, Outcome};
 
 /// Why a command has no outcome.
@@ -44,7 +46,7 @@ pub(super) struct Shell {
     /// How far the text has come that it carries out.
     pub course: Rc<Course>,
     /// Whether a failure of any part fails a pipeline.
-    pub checks_pipes: bool,
+    pub is_checked: bool,
     /// For a user's command: whether its answer depends on something that is not simulated.
     pub is_assumed: Option<Rc<Cell<bool>>>,
 }
@@ -77,7 +79,7 @@ impl Shell {
             host: place,
             boot_count,
             asked,
-            checks_pipes: false,
+            is_checked: false,
             is_assumed: None,
             ..self.clone()
         })
@@ -113,6 +115,10 @@ impl Shell {
             course: Rc::default(),
             ..self.clone()
         };
+        shell
+            .course
+            .ends_at_failure
+            .set(self.is_checked && stops_early(text));
         shell.run_list(&pipelines, input).await
     }
 
@@ -137,7 +143,9 @@ impl Shell {
             all.errors.push_str(&outcome.errors);
             let next = pipelines.get(place + 1);
             let is_condition = pipeline.is_negated || next.is_some_and(|next| next.joint != Joint::Always);
-            if self.course.ends_at_failure.get() && all.status != 0 && !is_condition {
+            let is_answer =
+                self.is_checked && all.status == 1 && pipeline.commands.last().is_some_and(only_searches);
+            if self.course.ends_at_failure.get() && all.status != 0 && !is_condition && !is_answer {
                 self.course.has_ended.set(true);
             }
             if self.course.has_ended.get() {
@@ -239,7 +247,8 @@ impl Shell {
     async fn run_pipeline(&self, pipeline: &Pipeline, input: &str) -> Result<Outcome, Lost> {
         let mut result = Outcome::of(0, input.to_owned(), String::new());
         let (mut first_failure, had_assumed) = (None, self.has_assumed());
-        for simple in &pipeline.commands {
+        let programs = Vec::from_iter(pipeline.commands.iter().map(program_of));
+        for (index, simple) in pipeline.commands.iter().enumerate() {
             if let Some(path) = simple.input_from.as_deref().filter(|path| *path != "/dev/null") {
                 let world = self.world.borrow();
                 let found = match self.host == world.operator() {
@@ -266,7 +275,13 @@ impl Shell {
                 .run_simple(simple, std::mem::take(&mut result.output))
                 .await?;
             let outcome = self.redirect(simple, outcome);
-            first_failure = first_failure.or(Some(outcome.status).filter(|it| *it != 0));
+            let is_last = index + 1 == programs.len();
+            let counted = if is_last {
+                outcome.status
+            } else {
+                PartRule::of(&programs, index).apply(outcome.status)
+            };
+            first_failure = first_failure.or(Some(counted).filter(|it| *it != 0));
             result.status = outcome.status;
             result.output = outcome.output;
             result.errors.push_str(&outcome.errors);
@@ -274,7 +289,7 @@ impl Shell {
         if pipeline.commands.len() > 1 && self.has_assumed() && !had_assumed {
             // A filter has only failed for want of the real output.
             result.status = 0;
-        } else if self.checks_pipes {
+        } else if self.is_checked {
             result.status = first_failure.unwrap_or(0);
         }
         if pipeline.is_negated {
@@ -428,4 +443,17 @@ impl Shell {
     pub fn is_reachable(&self) -> bool {
         self.is_in_person || self.world.borrow().hosts[self.host].is_reachable
     }
+}
+
+fn program_of(simple: &Simple) -> String {
+    own_name(simple.words.first().map_or("", String::as_str)).to_owned()
+}
+
+/// Whether a command is a `grep` that is run for its output, and not as an assertion.
+fn only_searches(simple: &Simple) -> bool {
+    is_grep(&program_of(simple))
+        && !simple
+            .words
+            .iter()
+            .any(|word| word.starts_with('-') && word.contains('q'))
 }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use crate::diagnostic::text::decode_text;
 use crate::inventory::{Installation, NodeName, NodeSecret, SecretSource};
 use crate::messages;
-use crate::value::{Secret, receive_secret};
+use crate::value::{Secret, quote};
 
 /// A shorter secret is not removed from output: that would take much else with it.
 const SHORTEST_HIDDEN: usize = 4;
@@ -86,5 +86,23 @@ impl SecretSettings {
             .filter(|secret| secret.reveal().len() >= SHORTEST_HIDDEN)
             .cloned()
             .collect()
+    }
+}
+
+/// The shell code that sets the variable of a secret on its node.
+fn receive_secret(secret: &NodeSecret<'_>) -> String {
+    let variable = secret.variable();
+    // A probe may accept 1 as an answer.
+    match secret.source {
+        SecretSource::NodeFile(file) => {
+            let file = quote(file);
+            // A shell drops zero bytes, so a wide encoding would become a wrong password without `tr`.
+            format!(
+                "{variable}=$($with_root head -n 1 {file} | tr '\\000' '\\001'); \
+                 {variable}=${{{variable}%\"$(printf '\\r')\"}}; {variable}=${{{variable}#\"$(printf '\\357\\273\\277')\"}}; \
+                 case ${variable} in '' | *\"$(printf '\\001')\"*) echo {file} is empty, unreadable or not UTF-8 >&2; exit 125 ;; esac; "
+            )
+        }
+        _ => format!("IFS= read -r {variable} || exit 125; "),
     }
 }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use thiserror::Error;
 
-use super::quote::has_stray_line_end;
 use super::{Decimal, Row, Secret, Table, Truth, Type, Version, unit};
 use crate::inventory::{Names, NodeName, NodeSet, ReadSet};
 use crate::messages;
@@ -115,14 +114,6 @@ impl Value {
             }
             Value::Command(command) => Value::Command(command.clone()).to_string(),
             other => super::quote(&other.to_string()).into_owned(),
-        }
-    }
-
-    /// Whether it is a boolean, or a list with one.
-    pub(crate) fn has_bool(&self) -> bool {
-        match self {
-            Value::List(items) => items.iter().any(Value::has_bool),
-            _ => matches!(self, Value::Bool(_)),
         }
     }
 
@@ -290,6 +281,12 @@ impl Value {
             Type::Table(_) | Type::Row(_) | Type::Truth => return Err(no(&format!("a {wanted}"))),
         })
     }
+}
+
+/// Whether a text is one line with line ends around it.
+fn has_stray_line_end(text: &str) -> bool {
+    let line = text.trim_matches(['\r', '\n']);
+    !line.is_empty() && line.len() < text.len() && !line.contains('\n')
 }
 
 impl fmt::Display for Value {

@@ -8,7 +8,6 @@ mod order;
 mod placement;
 mod quote;
 mod secret;
-mod shape;
 mod spelling;
 mod stored;
 mod table;
@@ -24,13 +23,13 @@ pub(crate) use order::{
     Reading, Unordered, bare_text, is_ambiguous, is_local_date, is_time_of_day, readings, sort_readings,
     text_of, two_readings, visible_line,
 };
-pub(crate) use placement::{Hazard, Placement, ProgramCode, names_several};
+pub(crate) use placement::{Hazard, Placement, Quotes};
 pub(crate) use quote::{
-    CommandKind, Echo, Privilege, StatusChecks, Transfer, as_root_anywhere, name_command, with_environment,
+    CommandKind, Privilege, Shell, Transfer, as_root_anywhere, name_command, with_environment,
 };
 pub use quote::{CommandLine, as_root_text, quote};
 pub use secret::Secret;
-pub(crate) use secret::{has_mask, masked_secrets, note_masked_output, receive_secret, unmasked_forms};
+pub(crate) use secret::{has_mask, masked_secrets, note_masked_output, unmasked_forms};
 pub(crate) use stored::StoredValue;
 pub(crate) use table::{Row, Table};
 pub use truth::Truth;

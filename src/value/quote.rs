@@ -3,11 +3,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-/// Whether a text is one line with line ends around it.
-pub(super) fn has_stray_line_end(text: &str) -> bool {
-    let line = text.trim_matches(['\r', '\n']);
-    !line.is_empty() && line.len() < text.len() && !line.contains('\n')
-}
+use super::Secret;
 
 /// Quotes `text` so that a POSIX shell reads it as exactly one word.
 ///
@@ -58,15 +54,9 @@ pub struct CommandLine {
     /// Whether the host also reports the units and listening sockets that it changes.
     pub(crate) observes_host: bool,
     pub(crate) transfer: Option<Arc<Transfer>>,
-    /// Whether a failure of any part fails a pipeline, which a shell would not see to.
-    pub(crate) checks_pipes: bool,
-    pub(crate) status_checks: StatusChecks,
-    /// Whether it warns of a script without a `#!` line. A plan is for reading, and leaves that test out.
-    pub(crate) tests_scripts: bool,
-    /// Whether it goes to bash if it has bash's syntax. The standard modules write for `sh`.
-    pub(crate) may_need_bash: bool,
-    /// The `echo` that its values need.
-    pub(crate) echo: Echo,
+    pub(crate) shell: Shell,
+    /// The variables of the shell that hold its values of type `secret`.
+    pub(crate) secrets: Vec<(String, Secret)>,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
     /// Whether a value of type `command` is a part of it.
@@ -75,26 +65,15 @@ pub struct CommandLine {
     pub(crate) is_inline_run: bool,
 }
 
-/// Which `echo` a command gets. That of dash reads the backslashes of a value.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum Echo {
-    /// The shell's own.
-    #[default]
-    Own,
-    /// One that prints backslashes, and takes the options of bash.
-    Bash,
-    /// One that takes no options either.
-    Plain,
-}
-
-/// Which parts of a command are watched for a status that means "could not run".
+/// What reads a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum StatusChecks {
-    None,
-    /// Those whose failure would not end the command. Any status but 0 fails it.
-    Step,
-    /// Also `cd` and redirections, whose status could pass for an answer.
-    Question,
+pub(crate) enum Shell {
+    /// The standard modules write for `sh`, and see to their own statuses.
+    Sh,
+    /// bash as it is.
+    Bash,
+    /// bash behind the prelude that stops a command at a failure.
+    Checked,
 }
 
 /// What is asked of the file that a command reads or writes.
@@ -152,11 +131,8 @@ impl CommandLine {
             observed: None,
             observes_host: false,
             transfer: None,
-            checks_pipes: false,
-            status_checks: StatusChecks::None,
-            tests_scripts: true,
-            may_need_bash: false,
-            echo: Echo::Own,
+            shell: Shell::Sh,
+            secrets: Vec::new(),
             is_own: false,
             has_given_command: false,
             is_inline_run: false,
@@ -165,15 +141,6 @@ impl CommandLine {
 
     pub(crate) fn with_privilege(self, privilege: Privilege) -> Self {
         CommandLine { privilege, ..self }
-    }
-
-    /// For a command of which only status 0 is accepted.
-    pub(crate) fn into_step(self) -> Self {
-        let status_checks = self.status_checks.min(StatusChecks::Step);
-        CommandLine {
-            status_checks,
-            ..self
-        }
     }
 
     pub(crate) fn needs_root(&self) -> bool {

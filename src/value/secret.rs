@@ -1,11 +1,10 @@
 use std::fmt;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use super::quote::quote;
-use crate::inventory::{MASK, NodeSecret, SecretSource};
+use crate::inventory::MASK;
 
 /// A text that is never printed, logged or put on a command line.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Secret(Arc<str>);
 
 impl Secret {
@@ -60,22 +59,4 @@ pub(crate) fn masked_secrets() -> Vec<Secret> {
 /// Whether a measured text may have `***` in place of a secret.
 pub(crate) fn has_mask(text: &str) -> bool {
     !unmasked_forms(text).is_empty()
-}
-
-/// The shell code that sets the variable of a secret on its node.
-pub(crate) fn receive_secret(secret: &NodeSecret<'_>) -> String {
-    let variable = secret.variable();
-    // A probe may accept 1 as an answer.
-    match secret.source {
-        SecretSource::NodeFile(file) => {
-            let file = quote(file);
-            // A shell drops zero bytes, so a wide encoding would become a wrong password without `tr`.
-            format!(
-                "{variable}=$($with_root head -n 1 {file} | tr '\\000' '\\001'); \
-                 {variable}=${{{variable}%\"$(printf '\\r')\"}}; {variable}=${{{variable}#\"$(printf '\\357\\273\\277')\"}}; \
-                 case ${variable} in '' | *\"$(printf '\\001')\"*) echo {file} is empty, unreadable or not UTF-8 >&2; exit 125 ;; esac; "
-            )
-        }
-        _ => format!("IFS= read -r {variable} || exit 125; "),
-    }
 }

@@ -65,16 +65,33 @@ impl Host {
         host.write("cluster.toml", &format!("name = \"{name}\"\n{NODES}"));
         for (name, text) in [
             ("save", "printf '[%s]' \"$@\" >>saved"),
-            ("far", "shift; exec sh -c \"${*:-sh}\""),
+            ("ssh", "shift; exec sh -c \"${*:-sh}\""),
             ("fine", "echo word"),
             ("fails", "echo word; : >reached; exit 3"),
             ("dies", "kill -9 $$"),
         ] {
-            let file = format!("bin/{}", if name == "far" { "ssh" } else { name });
-            host.write(&file, &format!("#!/bin/sh\n{text}\n"));
-            fs::set_permissions(host.file(&file), fs::Permissions::from_mode(0o755)).expect("it is ours");
+            host.add_program(name, text);
         }
         host
+    }
+
+    /// A host that has only BusyBox.
+    pub fn without_bash() -> Host {
+        let mut host = Host::new("busybox");
+        let listed = Command::new("busybox").arg("--list").finish();
+        for name in String::from_utf8_lossy(&listed.stdout).lines() {
+            if !host.file("bin").join(name).exists() {
+                host.replace_program(name, "busybox");
+            }
+        }
+        host.path = host.file("bin").display().to_string();
+        host
+    }
+
+    pub fn add_program(&self, name: &str, script: &str) {
+        let file = format!("bin/{name}");
+        self.write(&file, &format!("#!/bin/sh\n{script}\n"));
+        fs::set_permissions(self.file(&file), fs::Permissions::from_mode(0o755)).expect("it is ours");
     }
 
     /// Gives every row to the program, whose brief report leaves out steps that the library shows.
@@ -152,11 +169,6 @@ impl Host {
 
     pub fn run(&self, block: &str) -> Output {
         self.run_with("", block, &[])
-    }
-
-    pub fn check(&self, runbook: &str) -> Output {
-        self.ask_library(runbook, &Task::Check)
-            .unwrap_or_else(|| self.finish(program(), &["check", "it.runbook"]))
     }
 
     /// The codes that `check` reports.

@@ -743,57 +743,6 @@ fn cd_stays_in_the_folder_that_it_has_found() {
 }
 
 #[test]
-fn value_of_an_earlier_line_draws_the_warnings_of_a_runbook() {
-    for (line, code) in [
-        (r#"on a < run "sh" input=$copy >"#, "check::unquotable_value"),
-        ("ls -d /$NAME", "check::value_in_single_quotes"),
-    ] {
-        let folder = TempDir::new().expect("a folder");
-        let mut terminal = start_on_local_node(folder.path());
-        let lines = [
-            r#"let NAME = locally < probe "echo x" >"#,
-            r#"let script = "touch $NAME\n""#,
-            "let copy = $script",
-            line,
-            ":quit",
-        ];
-        type_lines(&mut terminal, lines.into_iter());
-        let (_, screen) = terminal.end();
-        assert!(screen.contains(code), "{screen}");
-    }
-}
-
-#[test]
-fn later_use_draws_a_warning_about_an_earlier_value() {
-    let rows = r#"let v = $text | match "{name} {lag: int}""#;
-    let others = r#"$text | lines | where it is not $text"#;
-    for (earlier, line, is_warned) in [
-        (r#"let v = $text is "failed""#, "require (not $v)", true),
-        (r#"let v = $text is "failed""#, "require ($v)", false),
-        (
-            r#"let v = locally < succeeds "cat log | grep -q x" >"#,
-            "require (not $v)",
-            true,
-        ),
-        ("let v = $text | lines | sort", "$v | last", true),
-        (rows, "require (all of $v have lag at most 5)", true),
-        (rows, "require (some of $v have lag at most 5)", false),
-        (others, r#"on a < for r in $_ < run "rm -r old/$r" > >"#, true),
-        (others, r#"on a < for r in $_ < run "du old/$r" > >"#, false),
-    ] {
-        let folder = TempDir::new().expect("a folder");
-        let mut terminal = start_on_local_node(folder.path());
-        let first = r#"let text = locally < probe "echo a 1" >"#;
-        type_lines(
-            &mut terminal,
-            ["let v = 1", first, earlier, line, ":quit"].into_iter(),
-        );
-        let (_, screen) = terminal.end();
-        assert_eq!(screen.contains("check::"), is_warned, "{screen}");
-    }
-}
-
-#[test]
 fn no_line_of_a_block_with_a_mistake_runs() {
     let mistakes = [
         "require (1 == 2)",

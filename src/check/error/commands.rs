@@ -19,22 +19,6 @@ pub enum CommandError {
         at: Span,
     },
 
-    /// A `$x` inside of quotes of a command text.
-    #[error("`${name}` must not be put in shell quotes")]
-    #[diagnostic(
-        code(check::quoted_value),
-        help(
-            "quorate quotes every value itself, so remove the quotes, or close them around it: `'a '${name}' b'`; to pass a `$` to the remote shell, write `\\$`"
-        )
-    )]
-    QuotedValue {
-        /// Without the `$`.
-        name: String,
-        /// The value.
-        #[label("quoted automatically")]
-        at: Span,
-    },
-
     /// A word of a command that is the name of a loop's variable.
     #[error("`{name}` is a literal word here, not the loop variable")]
     #[diagnostic(code(check::forgotten_dollar), help("did you mean `${name}`?"))]
@@ -113,18 +97,6 @@ pub enum CommandError {
         at: Span,
     },
 
-    /// `set -o pipefail`, which not every `sh` knows.
-    #[error("not every `sh` supports `pipefail`: dash (`sh` on Debian and Ubuntu) would exit with an error")]
-    #[diagnostic(
-        code(check::pipefail),
-        help("write `bash -c 'set -o pipefail; …'`, or leave out the second shell")
-    )]
-    Pipefail {
-        /// Where.
-        #[label("this runs in `sh`")]
-        at: Span,
-    },
-
     /// What stands behind `stands for`, and is no command.
     #[error("this command pattern {why}")]
     #[diagnostic(
@@ -141,17 +113,16 @@ pub enum CommandError {
         at: Span,
     },
 
-    /// A `|` or `;` that hides the status of a command before it.
-    #[error("`{sign}` hides a failure of the preceding command")]
-    #[diagnostic(code(check::hidden_status), help("{help}"))]
+    /// A `;` that hides the status of a command before it.
+    #[error("`;` hides a failure of the preceding command")]
+    #[diagnostic(
+        code(check::hidden_status),
+        help("replace `;` with `&&`, or with `|| true;` if it may fail")
+    )]
     HiddenStatus {
-        /// `|` or `;`.
-        sign: &'static str,
         /// Where.
         #[label("only the last command's status counts")]
         at: Span,
-        /// What to write.
-        help: &'static str,
     },
 
     /// Something that is no command text where one must be.
@@ -171,7 +142,9 @@ pub enum CommandError {
     #[error("secret `${name}` would be visible here")]
     #[diagnostic(
         code(check::secret_shown),
-        help("pass it to a command as `input=${name}`, which is neither shown nor logged")
+        help(
+            "pass it to a command as `input=${name}`, or in an assignment such as `PASSWORD=${name} COMMAND`"
+        )
     )]
     SecretShown {
         /// Without the `$`.

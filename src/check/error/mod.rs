@@ -2,18 +2,12 @@
 
 mod commands;
 mod effects;
-pub(super) mod idle;
-pub(super) mod lost;
-pub(super) mod misleading;
-mod misleading_texts;
 mod names;
 mod nodes;
-pub(super) mod probes;
 mod safety;
 mod services;
 mod types;
 mod uses;
-pub(super) mod values;
 
 use miette::Diagnostic;
 use thiserror::Error;
@@ -87,7 +81,6 @@ impl CheckError {
                     | CommandError::Unreadable { .. }
                     | CommandError::TooLong { .. }
                     | CommandError::LookAlike { .. }
-                    | CommandError::Pipefail { .. }
             ),
             CheckError::Name(_) | CheckError::Effect(_) | CheckError::Type(_) | CheckError::Use(_) => false,
         }

@@ -18,6 +18,9 @@ impl InventorySecrets {
         for (name, text) in &inventory.variables {
             secrets.add(name, "the cluster", text);
         }
+        for (name, text) in &inventory.secret_parameters {
+            secrets.add(name, "the command line", text);
+        }
         // Many nodes have the same values.
         let mut harmless = foldhash::HashSet::default();
         for layer in &inventory.layers.layers {
@@ -107,6 +110,23 @@ impl Inventory {
     pub(crate) fn secrets(&self) -> &Arc<InventorySecrets> {
         let find = || Arc::new(InventorySecrets::of(self));
         self.known_secrets.0.get_or_init(find)
+    }
+
+    /// Treats a parameter like a variable of its name, if that would have a secret which the inventory lacks.
+    pub(crate) fn note_parameter(self: &mut Arc<Self>, name: &str, text: &str) {
+        let secrets = self.secrets();
+        if secrets
+            .parts_of(name, text)
+            .iter()
+            .all(|part| secrets.origins.contains_key(part.as_str()))
+        {
+            return;
+        }
+        let inventory = Arc::make_mut(self);
+        inventory
+            .secret_parameters
+            .insert(name.to_owned(), text.to_owned());
+        inventory.known_secrets = Default::default();
     }
 
     /// The texts of `[systems]`, each after its system and setting.

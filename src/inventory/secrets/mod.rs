@@ -126,6 +126,10 @@ impl InventorySecrets {
         self.marks.find(name, text)
     }
 
+    pub fn is_secret_name(&self, name: &str) -> bool {
+        self.marks.is_secret_name(name)
+    }
+
     /// Whether a variable is a secret or contains one.
     pub fn is_secret(&self, name: &str, text: &str) -> bool {
         !self.is_empty() && (self.occur_in(text) || !self.parts_of(name, text).is_empty())

@@ -183,8 +183,7 @@ impl Background {
             .retain(|name, (value, _)| values.get(name) == Some(value));
         for (name, known) in program.iter().flat_map(|it| &it.named_values) {
             if let Some(value) = values.get(name) {
-                let known = known.settled(|it| values.get(it) == Some(&Value::text("")));
-                self.known.insert(name.clone(), (value.clone(), known));
+                self.known.insert(name.clone(), (value.clone(), known.clone()));
             }
         }
     }
@@ -282,17 +281,9 @@ impl Background {
         line.only_probes = only_probes(&script.statements);
         self.check(&mut line, name, folder, is_wanted);
         if line.only_probes {
-            // A person sees what has failed, but not that a checked pipe has chosen another branch than bash would.
-            let has_choice = ["||", "$?", "if "].iter().any(|it| text.contains(it));
-            let is_pipe = |at: Span| {
-                text.get(at.start.saturating_sub(base) as usize..)
-                    .is_some_and(|it| it.starts_with('|'))
-            };
-            line.problems.retain(|problem| match problem.code().as_str() {
-                HIDDEN_STATUS => false,
-                "check::lost_status" => has_choice && problem.span().is_some_and(is_pipe),
-                _ => true,
-            });
+            // A person sees what has failed.
+            line.problems
+                .retain(|problem| ![HIDDEN_STATUS, "check::lost_status"].contains(&problem.code().as_str()));
         }
         line
     }
@@ -386,9 +377,6 @@ impl Background {
         let is_readable = !line.problems.has_errors();
         let earlier = (&named[..], known.collect());
         let program = check_next_line(&line.modules, &main, earlier, &line.inventory, &mut line.problems);
-        if let Some(program) = &program {
-            crate::project::report_script_files(program, &mut line.problems);
-        }
         // What is carried out is called as it was typed.
         // Advice about earlier lines was given with them.
         line.problems

@@ -4,7 +4,6 @@
 //! behind it ([`Background`]) and what it leaves ([`SessionState`]).
 
 mod declared;
-mod hindsight;
 mod io;
 mod line;
 mod reading;
@@ -19,7 +18,6 @@ use futures_util::future::{Either, select};
 use tokio::sync::mpsc::UnboundedReceiver;
 
 pub(crate) use declared::Declared;
-pub(super) use hindsight::warn_of_earlier_values;
 pub(crate) use io::{JournaledLine, Shells};
 pub(super) use line::HIDDEN_STATUS;
 pub(crate) use line::{Background, CheckedLine};

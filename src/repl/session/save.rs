@@ -309,20 +309,6 @@ fn choose_statements(done: &[Done]) -> Vec<String> {
     rename_values(select_lines(repeatable, BTreeSet::new(), is_step))
 }
 
-/// The earlier lines whose values a line reads, and then that line.
-pub(super) fn with_sources(done: &[Done], line: &str) -> Vec<String> {
-    let read = BTreeSet::from_iter(
-        find_all::<Variable>(&parse(line))
-            .iter()
-            .map(|it| it.name.node.clone()),
-    );
-    let mut lines = select_lines(done.iter().filter(|one| one.text != Done::HIDDEN), read, |_| {
-        false
-    });
-    lines.push(line.to_owned());
-    lines
-}
-
 /// The finished lines that are steps, or that give a `wanted` value or one that another chosen line reads.
 fn select_lines<'d>(
     done: impl DoubleEndedIterator<Item = &'d Done>,

@@ -1,11 +1,11 @@
 //! Parses a shell command, and lists the programs that it calls, with their words.
 
-mod flow;
 mod printed;
 mod word;
+mod wrappers;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -16,15 +16,12 @@ use shuck_ast::{
 };
 use shuck_parser::parser::{ParseResult, Parser};
 
-use self::flow::{
-    follow_values, hidden_programs, learn_derived, note_values, note_written_files, runs_arguments,
-};
-pub(super) use self::printed::script_file;
-use self::printed::{fill_in, has_value, incoming_values, placeholder, printed, runs_output};
+use self::printed::{fill_in, has_value, printed};
+use self::wrappers::{hidden_programs, runs_arguments};
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::letters::LookAlike;
 use super::plain::plain_words;
-use super::{CommandText, Dialect, Manner, NODE, Reading, Simple, UNKNOWN, Word, is_mark};
+use super::{CommandText, Manner, NODE, Reading, Simple, UNKNOWN, Word, is_mark};
 
 /// How deep texts may stand in texts, as in `sh -c "su -c '…'"`.
 const DEEPEST: usize = 8;
@@ -38,6 +35,9 @@ const MOST_OPEN: usize = 500;
 /// Most commands that are looked at in one text.
 const MOST_COMMANDS: usize = 20_000;
 
+/// Most earlier texts, and most earlier sources, that a variable keeps when it is set.
+const MOST_EARLIER: usize = 16;
+
 /// Commands that answer a question with their status.
 const TESTS: [&str; 3] = ["test", "[", "grep"];
 
@@ -46,16 +46,10 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
     let mut reader = Reader {
         values: text,
         names: HashMap::new(),
-        files: BTreeMap::new(),
         folder: None,
         commands: Vec::new(),
         look_alikes: Vec::new(),
-        inner_texts: Vec::new(),
         reread_values: Vec::new(),
-        whole_programs: Vec::new(),
-        dialect: Dialect::Sh,
-        is_tried: false,
-        is_in_trap: false,
         functions: Vec::new(),
         host: None,
         manner: Manner::default(),
@@ -67,9 +61,7 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
         reader.plain(&words, 0..source.len(), &[]);
         return Reading {
             commands: reader.commands,
-            inner_texts: reader.inner_texts,
             reread_values: reader.reread_values,
-            whole_programs: reader.whole_programs,
             ..Reading::default()
         };
     }
@@ -86,12 +78,18 @@ pub(crate) fn read_command(text: &CommandText) -> Reading {
     Reading {
         commands: reader.commands,
         look_alikes: reader.look_alikes,
-        inner_texts: reader.inner_texts,
         reread_values: reader.reread_values,
-        whole_programs: reader.whole_programs,
-        files: reader.files,
         unreadable: None,
     }
+}
+
+/// Whether a command gives its standard input to a shell, as that shell's program.
+pub(crate) fn reads_program(text: &CommandText) -> bool {
+    read_command(text).commands.iter().any(|command| {
+        let behind = behind(&command.words);
+        let is_shell = logs_in(&command.words, &behind) || matches!(behind[..], [WrappedCommand::Input]);
+        is_shell && command.fed_by.is_empty() && command.input.is_empty()
+    })
 }
 
 /// Parses a text; the steps that this may take grow with its length.
@@ -131,19 +129,10 @@ struct Variable {
 struct Reader<'t> {
     values: &'t CommandText,
     names: HashMap<String, Variable>,
-    /// The files into which the text writes values, each with what it writes.
-    files: BTreeMap<String, String>,
     folder: Option<Rc<str>>,
     commands: Vec<Simple>,
     look_alikes: Vec<LookAlike>,
-    inner_texts: Vec<(String, Range<usize>)>,
     reread_values: Vec<char>,
-    whole_programs: Vec<char>,
-    dialect: Dialect,
-    /// Whether a subshell alone is changed.
-    is_tried: bool,
-    /// The statuses of a trap are judged with the text that sets it.
-    is_in_trap: bool,
     /// Each function, and whether it may run its arguments.
     functions: Vec<(String, bool)>,
     host: Option<Rc<str>>,
@@ -264,6 +253,7 @@ impl Reader<'_> {
                 }
                 for target in &turns.targets {
                     if let Some(name) = &target.name {
+                        self.names.remove(name.as_str());
                         self.learn(name.as_str(), &known.texts, &known.fed_by);
                     }
                 }
@@ -284,9 +274,9 @@ impl Reader<'_> {
                 }
             }
             CompoundCommand::Subshell(body) => {
-                let outside = (self.folder.clone(), std::mem::replace(&mut self.is_tried, true));
+                let outside = self.folder.clone();
                 self.sequence(body, source, fed_by);
-                (self.folder, self.is_tried) = outside;
+                self.folder = outside;
             }
             CompoundCommand::BraceGroup(body) => self.sequence(body, source, fed_by),
             CompoundCommand::Time(time) => {
@@ -332,22 +322,23 @@ impl Reader<'_> {
                     known.push_str(&texts[0]);
                 }
                 self.learn(name, &texts, &fed_by);
-            } else {
-                learn_derived(
-                    self,
-                    assignment.target.name.as_str(),
-                    assignment.span.slice(source),
-                );
             }
         }
     }
 
-    /// Whatever a variable is set to somewhere, it may be everywhere.
+    /// Whatever a variable is set to somewhere, it may be everywhere. A long script sets some names again and again, so
+    /// only their latest assignments count.
     fn learn(&mut self, name: &str, texts: &[String], fed_by: &[usize]) {
         let known = self.names.entry(name.to_owned()).or_default();
+        known
+            .texts
+            .drain(..known.texts.len().saturating_sub(MOST_EARLIER));
         if known.texts.len() + texts.len() <= word::MOST_CHOICES {
             known.texts.extend_from_slice(texts);
         }
+        known
+            .fed_by
+            .drain(..known.fed_by.len().saturating_sub(MOST_EARLIER));
         known.fed_by.extend_from_slice(fed_by);
     }
 
@@ -427,42 +418,21 @@ impl Reader<'_> {
         self.manner.is_detached |= detaches;
         let takes_words = words.first().is_some_and(|name| own_name(&name[0]) == "xargs");
         for program in hidden_programs(&words, &self.functions) {
-            self.note_program(&program, &at);
+            self.note_program(&program);
         }
         let printed = printed(&self.commands, &fed_by);
         if logs_in(&words, &behind) {
             input
                 .iter()
                 .chain(&printed)
-                .for_each(|text| self.note_program(text, &at));
+                .for_each(|text| self.note_program(text));
         }
-        // `printf %q` is how a shell's author quotes a value.
-        if let Some(printed) = printed
-            .as_ref()
-            .filter(|it| has_value(it) && !it.contains("%q") && runs_output(&words))
-        {
-            self.note_program(printed, &at);
-        }
-        let incoming = incoming_values(&self.commands, &fed_by, input);
-        follow_values(self, &words, incoming.as_deref());
-        // The command behind `xargs` may have an `-i` of its own.
-        let replaced = match &behind[..] {
-            [WrappedCommand::Words(inner)] if takes_words => {
-                placeholder(&words[..words.len().saturating_sub(inner.len())])
-            }
-            _ => None,
-        };
-        let replaced = replaced.filter(|it| !it.is_empty()).map(str::to_owned);
-        let is_trap = self.is_in_trap || words.first().is_some_and(|name| name[0] == "trap");
-        let was_in_trap = std::mem::replace(&mut self.is_in_trap, is_trap);
         let simple = Simple {
             words,
             writes,
             fed_by: fed_by.clone(),
             input: input.to_vec(),
             folder: self.folder.clone(),
-            dialect: self.dialect,
-            is_tried: self.is_tried,
             host: self.host.clone(),
             manner: self.manner,
             at: at.clone(),
@@ -474,28 +444,22 @@ impl Reader<'_> {
             self.folder = (folder.starts_with('/') && !folder.contains(is_mark)).then(|| folder.into());
         }
         self.commands.push(simple);
-        note_written_files(self);
         for behind in behind {
             match behind {
                 WrappedCommand::Words(mut words) => {
                     if let Some(printed) = printed.as_ref().filter(|_| takes_words) {
                         fill_in(&mut words, printed);
                     }
-                    if let Some((replaced, text)) = replaced.as_ref().zip(incoming.as_ref()) {
-                        for word in words.iter_mut().flatten() {
-                            *word = word.replace(replaced, text);
-                        }
-                    }
                     self.add(words, Vec::new(), fed_by.clone(), input, at.clone());
                 }
-                WrappedCommand::Text(texts, dialect) => {
+                WrappedCommand::Text(texts) => {
                     for text in &texts {
-                        self.inner(text, dialect, &fed_by, at.clone());
+                        self.inner(text, &fed_by, at.clone());
                     }
                 }
                 WrappedCommand::Elsewhere(host, text) => {
                     let here = self.host.replace(host.as_str().into());
-                    self.inner(&text, Dialect::Other, &[], at.clone());
+                    self.inner(&text, &[], at.clone());
                     self.host = here;
                 }
                 WrappedCommand::Contained(words) => {
@@ -508,33 +472,30 @@ impl Reader<'_> {
                     self.add(words, Vec::new(), fed_by.clone(), input, at.clone());
                     self.host = here;
                 }
-                WrappedCommand::Input(dialect) => {
+                WrappedCommand::Input => {
                     for text in input.iter().chain(&printed) {
-                        self.inner(text, dialect, &[], at.clone());
+                        self.inner(text, &[], at.clone());
                     }
                 }
             }
         }
-        (self.manner, self.is_in_trap) = (outer, was_in_trap);
+        self.manner = outer;
     }
 
-    fn note_program(&mut self, text: &str, at: &Range<usize>) {
-        note_values(self, text);
-        if !self.is_in_trap {
-            self.inner_texts.push((text.to_owned(), at.clone()));
+    fn note_program(&mut self, text: &str) {
+        // A value that is the whole program is meant as code.
+        if text.trim().chars().nth(1).is_some() {
+            self.reread_values.extend(text.chars().filter(|it| is_mark(*it)));
         }
     }
 
     /// Reads the text of a shell that a command begins. One that cannot be read does nothing.
-    fn inner(&mut self, text: &str, dialect: Dialect, fed_by: &[usize], at: Range<usize>) {
+    fn inner(&mut self, text: &str, fed_by: &[usize], at: Range<usize>) {
         if self.depth >= DEEPEST || self.commands.len() >= MOST_COMMANDS {
             return;
         }
-        self.note_program(text, &at);
-        let outer = (self.dialect, self.within.replace(at.clone()));
-        if dialect != Dialect::Same {
-            self.dialect = dialect;
-        }
+        self.note_program(text);
+        let outer = self.within.replace(at.clone());
         self.depth += 1;
         if let Some(words) = plain_words(text) {
             self.plain(&words, at, fed_by);
@@ -543,7 +504,7 @@ impl Reader<'_> {
             self.sequence(&parsed.file.body, text, fed_by);
         }
         self.depth -= 1;
-        (self.dialect, self.within) = outer;
+        self.within = outer;
     }
 
     fn plain(&mut self, words: &[String], at: Range<usize>, fed_by: &[usize]) {

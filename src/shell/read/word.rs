@@ -4,11 +4,8 @@ use shuck_ast::{
     BourneParameterExpansion, ParameterExpansion, ParameterOp, Word as Written, WordPart, WordPartNode,
 };
 
-use super::flow::learn_derived;
-use super::printed::output_values;
 use super::{Reader, Simple, literal_text};
 use crate::shell::letters::find_look_alike;
-use crate::shell::text::derived;
 use crate::shell::{UNKNOWN, Word, is_mark};
 
 /// Most things that one word may be; of more, nothing is known.
@@ -31,10 +28,6 @@ impl Reader<'_> {
         fed_by: &mut Vec<usize>,
     ) {
         for part in parts {
-            if let Some(held) = self.reshaped_value(part.span.slice(source)) {
-                choices.iter_mut().for_each(|choice| choice.push_str(&held));
-                continue;
-            }
             match &part.kind {
                 WordPart::Literal(literal) => {
                     let text = literal.as_str(source, part.span);
@@ -57,9 +50,7 @@ impl Reader<'_> {
                     self.sequence(body, source, &[]);
                     self.folder = folder;
                     fed_by.extend(first..self.commands.len());
-                    match located_program(&self.commands[first..])
-                        .or_else(|| output_values(&self.commands, first))
-                    {
+                    match located_program(&self.commands[first..]) {
                         Some(text) => choices.iter_mut().for_each(|choice| choice.push_str(&text)),
                         None => self.append_unknown(choices),
                     }
@@ -67,21 +58,6 @@ impl Reader<'_> {
                 _ => self.append_unknown(choices),
             }
         }
-    }
-
-    /// The text of a variable with a value in it, if this is an expansion such as `${name%.log}`.
-    fn reshaped_value(&self, written: &str) -> Option<String> {
-        let inner = written.strip_prefix("${").filter(|it| !it.contains(['(', '`']))?;
-        let end = inner.find(|it: char| !it.is_ascii_alphanumeric() && it != '_')?;
-        let (name, operation) = inner.split_at(end);
-        // A replacement such as `${name//\'/…}` may quote the value.
-        if !operation.starts_with(['%', '#', '/', '^', ',', ':', '['])
-            || [":+", ":-", ":="].iter().any(|it| operation.starts_with(it))
-            || operation.contains('\'')
-        {
-            return None;
-        }
-        self.names.get(name)?.texts.iter().find_map(|it| derived(it))
     }
 
     /// `${name}` and `${name:-otherwise}`.
@@ -97,17 +73,11 @@ impl Reader<'_> {
                 self.variable(reference.name.as_str(), choices, fed_by);
             }
             Some(BourneParameterExpansion::Operation {
-                reference,
                 operator,
                 operand_word_ast: Some(otherwise),
                 ..
             }) if matches!(**operator, ParameterOp::UseDefault | ParameterOp::AssignDefault) => {
-                let mut otherwise = self.word(otherwise, source, fed_by);
-                if matches!(**operator, ParameterOp::AssignDefault) {
-                    learn_derived(self, reference.name.as_str(), &otherwise[0]);
-                }
-                let held = self.names.get(reference.name.as_str());
-                otherwise.extend(held.and_then(|it| it.texts.iter().find_map(|text| derived(text))));
+                let otherwise = self.word(otherwise, source, fed_by);
                 append_one_of(choices, &otherwise);
             }
             _ => self.append_unknown(choices),

@@ -1,4 +1,4 @@
-//! What copies of files are made with: `sha256sum`, `stat`, and the look of the module `files`.
+//! How a simulated node keeps and compares the files that are copied.
 
 use std::fs::File;
 use std::io::Read;
@@ -7,10 +7,6 @@ use std::path::Path;
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use similar::TextDiff;
-
-use crate::simulator::task::{Progress, Task, complain, print, quiet};
-use crate::simulator::world::World;
-use crate::transport::Outcome;
 
 /// The largest file that is kept as it is, in bytes.
 const LARGEST: u64 = 1 << 20;
@@ -41,30 +37,6 @@ pub(super) fn hash(text: &str) -> String {
     match text.strip_prefix(HASHED) {
         Some(known) => known.to_owned(),
         None => HEXLOWER.encode(&Sha256::digest(text)),
-    }
-}
-
-/// Runs one of these programs.
-pub(in crate::simulator) fn run(world: &World, task: &Task, name: &str) -> Progress {
-    let arguments = task.arguments();
-    match (name, &arguments[..]) {
-        ("sha256sum", []) => print(format!("{}  -\n", hash(&task.input))),
-        ("sha256sum", ["-c"]) => {
-            let is_right = |line: &str| {
-                let (sum, path) = line.split_once("  ")?;
-                Some(hash(&world.read_file(task.host, path)?) == sum)
-            };
-            match task.input.lines().all(|line| is_right(line) == Some(true)) {
-                true => quiet(0),
-                false => complain(1, "sha256sum: WARNING: 1 computed checksum did NOT match"),
-            }
-        }
-        ("diff", ["-u", "-N", path, "-"]) => {
-            let former = world.read_file(task.host, path).unwrap_or_default();
-            let (status, text) = compare(&former, &task.input, path);
-            Progress::Done(Outcome::of(status, text, String::new()))
-        }
-        _ => Progress::Unknown,
     }
 }
 

@@ -1,6 +1,4 @@
-//! The programs that change files: `cp`, `sed -i` and their like.
-
-use regex::{Captures, Regex, RegexBuilder};
+//! The programs that change files: `cp`, `tee` and their like.
 
 use crate::simulator::task::{Progress, Task, print, quiet};
 use crate::simulator::world::World;
@@ -60,7 +58,6 @@ pub(in crate::simulator) fn edit(world: &mut World, task: &Task, name: &str) -> 
     let valued: &[&str] = match name {
         "install" => &["-m", "-o", "-g"],
         "truncate" => &["-s"],
-        "sed" => &["-e"],
         _ => &[],
     };
     let mut operands = Vec::new();
@@ -73,7 +70,6 @@ pub(in crate::simulator) fn edit(world: &mut World, task: &Task, name: &str) -> 
         }
     }
     match name {
-        "sed" => run_sed(world, task, &arguments, operands),
         "tee" => {
             let appends = arguments.contains(&"-a");
             if !operands.iter().all(|path| is_plain(path)) {
@@ -146,212 +142,9 @@ fn copy(world: &mut World, host: usize, name: &str, operands: &[&str]) -> Progre
     quiet(0)
 }
 
-/// Runs `sed` with one order, `s/…/…/`, `/…/d` or with `-n` `/…/p`, on its input or on files.
-fn run_sed(world: &mut World, task: &Task, arguments: &[&str], mut operands: Vec<&str>) -> Progress {
-    let is_in_place = |word: &&str| {
-        word.starts_with("--in-place")
-            || (word.starts_with("-i") || (word.ends_with('i') && word.starts_with('-')))
-    };
-    let in_place = arguments.iter().any(is_in_place);
-    let given = arguments.iter().position(|word| *word == "-e");
-    let order = match given {
-        Some(at) => arguments.get(at + 1).copied(),
-        None if operands.is_empty() => None,
-        None => Some(operands.remove(0)),
-    };
-    let letters: String = arguments
-        .iter()
-        .filter(|word| word.starts_with('-'))
-        .copied()
-        .collect();
-    let order = order.and_then(|order| SedOrder::read(order, letters.contains(['E', 'r'])));
-    if in_place {
-        for path in &operands {
-            let file = world.hosts[task.host].files.get_mut(*path);
-            match (file, &order) {
-                (Some(text), Some(order)) => *text = order.apply(text, letters.contains('n')),
-                (None, _) if is_plain(path) => {}
-                _ => return Progress::Unknown,
-            }
-        }
-        return quiet(0);
-    }
-    let Some(order) = order else {
-        return Progress::Unknown;
-    };
-    let text = match operands.first() {
-        None => Some(task.input.clone()),
-        Some(path) => world.read_file(task.host, path),
-    };
-    match text {
-        Some(text) => print(order.apply(&text, letters.contains('n'))),
-        None => Progress::Unknown,
-    }
-}
-
-/// What `sed` does with each line.
-enum SedOrder {
-    Replace {
-        pattern: Regex,
-        with: String,
-        everywhere: bool,
-        prints: bool,
-    },
-    Delete(Regex),
-    Print(Regex),
-}
-
-impl SedOrder {
-    fn read(order: &str, is_extended: bool) -> Option<SedOrder> {
-        let build = |pattern: &str, ignores_case: bool| {
-            let pattern = match is_extended {
-                true => pattern.to_owned(),
-                false => extend(pattern),
-            };
-            RegexBuilder::new(&pattern)
-                .case_insensitive(ignores_case)
-                .build()
-                .ok()
-        };
-        if let Some(rest) = order.strip_prefix('s') {
-            let sign = rest.chars().next()?;
-            let parts = split_at(&rest[sign.len_utf8()..], sign);
-            let [pattern, with, flags] = parts.as_slice() else {
-                return None;
-            };
-            if flags.contains(|flag: char| !"gpIi".contains(flag)) {
-                return None;
-            }
-            return Some(SedOrder::Replace {
-                pattern: build(pattern, flags.contains(['I', 'i']))?,
-                with: with.clone(),
-                everywhere: flags.contains('g'),
-                prints: flags.contains('p'),
-            });
-        }
-        let parts = split_at(order.strip_prefix('/')?, '/');
-        match parts.as_slice() {
-            [pattern, order] if order == "d" => Some(SedOrder::Delete(build(pattern, false)?)),
-            [pattern, order] if order == "p" => Some(SedOrder::Print(build(pattern, false)?)),
-            _ => None,
-        }
-    }
-
-    fn apply(&self, text: &str, is_silent: bool) -> String {
-        let mut made = String::new();
-        for line in text.lines() {
-            let (line, shows, again) = match self {
-                SedOrder::Replace {
-                    pattern,
-                    with,
-                    everywhere,
-                    prints,
-                } => {
-                    let fill = |found: &Captures<'_>| fill_in(with, found);
-                    let is_found = pattern.is_match(line);
-                    let count = usize::from(!everywhere);
-                    (
-                        pattern.replacen(line, count, fill).into_owned(),
-                        !is_silent,
-                        *prints && is_found,
-                    )
-                }
-                SedOrder::Delete(pattern) => (line.to_owned(), !is_silent && !pattern.is_match(line), false),
-                SedOrder::Print(pattern) => (line.to_owned(), !is_silent, pattern.is_match(line)),
-            };
-            for _ in 0..usize::from(shows) + usize::from(again) {
-                made.push_str(&line);
-                made.push('\n');
-            }
-        }
-        made
-    }
-}
-
-/// The parts between signs that no backslash stands before.
-fn split_at(text: &str, sign: char) -> Vec<String> {
-    let mut parts = vec![String::new()];
-    let mut letters = text.chars();
-    while let Some(letter) = letters.next() {
-        let last = parts.last_mut().expect("there is always one");
-        match letter {
-            '\\' => match letters.next() {
-                Some(next) if next == sign => last.push(sign),
-                next => {
-                    last.push('\\');
-                    last.extend(next);
-                }
-            },
-            _ if letter == sign => parts.push(String::new()),
-            _ => last.push(letter),
-        }
-    }
-    parts
-}
-
-/// A basic regular expression as an extended one: what has a backslash there has none here.
-fn extend(pattern: &str) -> String {
-    let mut made = String::new();
-    let mut letters = pattern.chars();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '\\' => match letters.next() {
-                Some(next) if "(){}|+?".contains(next) => made.push(next),
-                next => {
-                    made.push('\\');
-                    made.extend(next);
-                }
-            },
-            _ if "(){}|+?".contains(letter) => {
-                made.push('\\');
-                made.push(letter);
-            }
-            _ => made.push(letter),
-        }
-    }
-    made
-}
-
-/// The text that takes the place of what was found: `&` is all of it, `\1` a part.
-fn fill_in(with: &str, found: &Captures<'_>) -> String {
-    let mut made = String::new();
-    let mut letters = with.chars();
-    while let Some(letter) = letters.next() {
-        match letter {
-            '&' => made.push_str(&found[0]),
-            '\\' => match letters.next() {
-                Some('n') => made.push('\n'),
-                Some(next) => match next.to_digit(10) {
-                    Some(part) => made.push_str(found.get(part as usize).map_or("", |part| part.as_str())),
-                    None => made.push(next),
-                },
-                None => made.push('\\'),
-            },
-            _ => made.push(letter),
-        }
-    }
-    made
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{SedOrder, is_disposable, is_plain};
-
-    #[test]
-    fn lines_are_changed_as_sed_changes_them() {
-        let cases = [
-            ("s/a/b/", false, "aa\nc\n", "ba\nc\n"),
-            ("s|a|/x|g", false, "aa\n", "/x/x\n"),
-            (r"s/^\(a*\)=.*/\1=[&]/", false, "aa=1\n", "aa=[aa=1]\n"),
-            ("/^a/d", false, "a\nb\n", "b\n"),
-            ("/^a/p", true, "a\nb\n", "a\n"),
-        ];
-        for (order, is_silent, text, wanted) in cases {
-            let order = SedOrder::read(order, false).expect(order);
-            assert_eq!(order.apply(text, is_silent), wanted);
-        }
-        assert!(SedOrder::read("1,3{N;d}", false).is_none());
-    }
+    use super::{is_disposable, is_plain};
 
     #[test]
     fn data_are_no_plain_files() {

@@ -195,41 +195,6 @@ pub(super) fn remove(world: &mut World, host: usize, arguments: &[&str]) -> Prog
     if is_known { quiet(0) } else { Progress::Unknown }
 }
 
-/// Runs `df [-hkP] [PATH]`: every disk is a quarter full.
-pub(super) fn list_space(world: &World, host: usize, arguments: &[&str]) -> Progress {
-    let (options, paths): (Vec<&str>, Vec<&str>) = arguments.iter().partition(|word| word.starts_with('-'));
-    if !options
-        .iter()
-        .all(|option| ["-h", "-k", "-P", "-Ph", "-hP", "-Pk", "-kP"].contains(option))
-    {
-        return Progress::Unknown;
-    }
-    let node = &world.hosts[host];
-    let mounted = node.disks.iter().filter(|disk| disk.is_mounted);
-    let mut rows: Vec<(&str, &str)> = vec![("/dev/sda", "/")];
-    rows.extend(mounted.map(|disk| (disk.device.as_str(), disk.mount.as_str())));
-    if !paths.is_empty() {
-        let under = |path: &&str| node.disk_under(path).map_or("/", |disk| disk.mount.as_str());
-        let wanted: Vec<&str> = paths.iter().map(under).collect();
-        rows.retain(|(_, mount)| wanted.contains(mount));
-    }
-    let is_short = options.iter().any(|option| option.contains('h'));
-    let (head, sizes) = match is_short {
-        true => ("Size  Used Avail Use%", "1.0T  256G  768G  25%"),
-        false => (
-            "1024-blocks      Used Available Capacity",
-            "1073741824 268435456 805306368      25%",
-        ),
-    };
-    let rows = rows
-        .iter()
-        .map(|(device, mount)| format!("{device}1 {sizes} {mount}\n"));
-    print(format!(
-        "Filesystem {head} Mounted on\n{}",
-        rows.collect::<String>()
-    ))
-}
-
 /// Runs `fuser [-auvmk] PATH...`.
 pub(super) fn list_holders(world: &mut World, host: usize, arguments: &[&str]) -> Progress {
     let letters: String = arguments

@@ -62,7 +62,6 @@ pub(in crate::simulator) fn run_tool(world: &mut World, task: &Task, name: &str)
         }
         "kill" => kill(world, task.host, &arguments),
         "pkill" | "killall" => end_named(world, task.host, &arguments),
-        "df" => files::list_space(world, task.host, &arguments),
         "pgrep" | "pidof" => list_pids(world, task.host, &arguments),
         "fuser" => files::list_holders(world, task.host, &arguments),
         "mountpoint" => {

@@ -142,17 +142,6 @@ pub struct Template {
 }
 
 impl Template {
-    /// The values right before and after the part at `at`.
-    pub(crate) fn values_beside(&self, at: Span) -> [Option<&Variable>; 2] {
-        let Some(index) = self.parts.iter().position(|it| it.span == at) else {
-            return [None, None];
-        };
-        [index.wrapping_sub(1), index + 1].map(|index| match &self.parts.get(index)?.node {
-            TemplatePart::Variable(variable) => Some(variable),
-            TemplatePart::Text(_) => None,
-        })
-    }
-
     /// Whether the part at `at` is a whole value in JSON, as in `{"on": $flag}`, `{"on": [$flag]}` and the fragment
     /// `"on": $flag`. A shell's quote may end before it.
     pub(crate) fn is_json_value(&self, at: Span) -> bool {
@@ -375,11 +364,6 @@ impl CommandCall {
     /// Whether it reads or writes a file of this machine.
     pub(crate) fn has_local_file(&self) -> bool {
         self.named.iter().any(|(name, _)| name.node.ends_with("-file"))
-    }
-
-    /// Whether any status but 0 fails it.
-    pub(crate) fn accepts_only_success(&self) -> bool {
-        !self.named.iter().any(|(name, _)| name.node == "ok")
     }
 }
 

@@ -49,8 +49,8 @@ use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Tran
 use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings};
 use crate::library::UNIT_PROGRAM;
 use crate::messages;
-use crate::shell::{checked_text, in_its_shell};
-use crate::value::{CommandKind, CommandLine, Privilege, Secret, with_environment, write_duration};
+use crate::shell::{Script, WARNING_MARK, correct_status};
+use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
 use network::{Link, Network};
@@ -180,35 +180,46 @@ impl SshTransport {
         login.is_local || (!is_told && self.local.is_here(name))
     }
 
-    /// A command of a request with what it needs on its node, and its input.
-    fn complete(&self, request: &Request, command: &str) -> Result<(String, Option<Input>), String> {
-        let mut input = request.input.clone();
-        let Some(node) = request
+    /// All that `sh` gets for the command of a request, and its input. `text` is the command, or what a narrow sudoers
+    /// has made of it.
+    fn complete(&self, request: &Request, text: &str, who: As) -> Result<(String, Option<Input>), String> {
+        let (mut script, mut code, mut lines) =
+            (Script::new(&request.command, text), String::new(), String::new());
+        if who == As::RootByProgram {
+            code.push_str(WITH_ROOT);
+        }
+        for (name, secret) in &request.command.secrets {
+            code += &format!("{name}={}; ", quote(secret.reveal()));
+        }
+        if let Some(node) = request
             .node
             .as_ref()
             .and_then(|name| self.inventory.node(name.as_str()))
-        else {
-            return Ok((command.to_owned(), input));
-        };
-        let (mut code, secrets) =
-            self.secret_settings
-                .deliver(&self.inventory.installation, &node.name, command)?;
-        if !secrets.is_empty() {
+        {
+            let receiver;
+            (receiver, lines) =
+                self.secret_settings
+                    .deliver(&self.inventory.installation, &node.name, text)?;
+            code += &with_environment(&receiver, &node.environment);
+            match request.command.kind {
+                CommandKind::Plain
+                | CommandKind::Health
+                | CommandKind::NewLogin
+                | CommandKind::BeforeNewLogin => {}
+                CommandKind::Service => code.push_str(&UNIT_PROGRAM),
+                CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
+            }
+        }
+        script.text.insert_str(0, &code);
+        if !request.command.secrets.is_empty() || self.inventory.secrets().occur_in(&script.text) {
+            lines.insert_str(0, &script.take_text());
+        }
+        let mut input = request.input.clone();
+        if !lines.is_empty() {
             let input = input.get_or_insert_with(|| Secret::new("").into());
-            input.text = Secret::new(secrets + input.text.reveal());
+            input.text = Secret::new(lines + input.text.reveal());
         }
-        match request.command.kind {
-            CommandKind::Plain
-            | CommandKind::Health
-            | CommandKind::NewLogin
-            | CommandKind::BeforeNewLogin => {}
-            CommandKind::Service => code.push_str(&UNIT_PROGRAM),
-            CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
-        }
-        Ok((
-            with_environment(&(code + command), &node.environment).into_owned(),
-            input,
-        ))
+        Ok((self.with_observer(request, script.write()), input))
     }
 
     /// Reads the secrets of a system now, so that no password manager asks in the middle of a run.
@@ -295,6 +306,12 @@ impl SshTransport {
                     request.command
                 )))
             }
+            Ok(mut outcome) if self.has_secret(&request.command) => {
+                outcome.errors += &format!(
+                    "{WARNING_MARK}sudoers allows no shell, so the secret in this command is in sudo's log\n"
+                );
+                Ok(outcome)
+            }
             ended => ended,
         }
     }
@@ -327,8 +344,11 @@ impl SshTransport {
         if self.is_limited(target, request).await? {
             return self.carry_out_split(target, request).await;
         }
-        if is_plain_command(request.command.as_str()) && calls_program(&request.command) {
-            // Its sudoers may allow this command without the password that a shell needs.
+        // Its sudoers may allow this command without the password that a shell needs. But sudo would log a secret in it.
+        let may_split = is_plain_command(request.command.as_str()) && calls_program(&request.command);
+        let hides_secret =
+            self.has_secret(&request.command) && self.prove_password(target, request, &reply).await.is_ok();
+        if may_split && !hides_secret {
             let command = request.command.clone().with_privilege(Privilege::Root);
             match self
                 .carry_out_split(
@@ -446,16 +466,8 @@ impl SshTransport {
         let text = split
             .as_ref()
             .map_or(request.command.as_str(), |split| &split.text);
-        let (command, input) = self
-            .complete(request, &checked_text(&request.command, text))
-            .map_err(Lost::NotRun)?;
+        let (command, input) = self.complete(request, text, who).map_err(Lost::NotRun)?;
         let input = input.as_ref();
-        let command = match who {
-            As::RootByProgram => format!("{WITH_ROOT}{command}"),
-            _ => command,
-        };
-        let command = in_its_shell(&request.command, command);
-        let command = self.with_observer(request, command);
         let command = if is_relayed(request) {
             relay_output(&command)
         } else {
@@ -518,46 +530,63 @@ impl SshTransport {
 #[async_trait(?Send)]
 impl Transport for SshTransport {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
-        let Some(name) = &request.node else {
-            return self.local.carry_out(request).await;
+        let mut outcome = match &request.node {
+            None if !self.has_secret(&request.command) => self.local.carry_out(request).await?,
+            None => self.carry_out_here(request, "this machine").await?,
+            Some(name) => self.carry_out_on(name, request).await?,
         };
-        let node = self.inventory.node(name.as_str());
-        if let Some(why) = node.and_then(|node| node.login.refusal.clone()) {
-            return Err(tell(Lost::NotRun(why), name, request.limit));
-        }
-        let outcome = if self.is_here(name, node) {
-            let text = checked_text(&request.command, request.command.as_str());
-            let completed = self.complete(request, &text);
-            let (command, input) = completed.map_err(|why| tell(Lost::NotRun(why), name, request.limit))?;
-            let command = in_its_shell(&request.command, command);
-            let mut command = CommandLine::from_quoted(self.with_observer(request, command));
-            command.transfer.clone_from(&request.command.transfer);
-            command.is_own = request.command.is_own;
-            let completed = Request {
-                command,
-                input,
-                ..request.clone()
-            };
-            self.local.carry_out_here(&completed, self.ends(request)).await?
-        } else {
-            let target = aim(name, node);
-            let may_repeat = request.purpose == Purpose::Probe && self.passthrough.is_none();
-            let send = async |request: &Request| self.carry_out_there(&target, request).await;
-            let ended = self.cut.outlast(&target, request, may_repeat, send).await;
-            ended.map_err(|lost| tell(lost, name, request.limit))?
-        };
+        outcome.status = correct_status(&request.command, outcome.status, &outcome.errors);
         Ok(outcome.without(&self.secret_settings.hidden()))
     }
 }
 
 impl SshTransport {
+    async fn carry_out_on(&self, name: &NodeName, request: &Request) -> Result<Outcome, TransportError> {
+        let node = self.inventory.node(name.as_str());
+        if let Some(why) = node.and_then(|node| node.login.refusal.clone()) {
+            return Err(tell(Lost::NotRun(why), name, request.limit));
+        }
+        if self.is_here(name, node) {
+            return self.carry_out_here(request, name.as_str()).await;
+        }
+        let target = aim(name, node);
+        let may_repeat = request.purpose == Purpose::Probe && self.passthrough.is_none();
+        let send = async |request: &Request| self.carry_out_there(&target, request).await;
+        let ended = self.cut.outlast(&target, request, may_repeat, send).await;
+        ended.map_err(|lost| tell(lost, name, request.limit))
+    }
+
+    async fn carry_out_here(&self, request: &Request, node: &str) -> Result<Outcome, TransportError> {
+        let completed = self.complete(request, request.command.as_str(), As::Login);
+        let (command, input) = completed.map_err(|why| TransportError::Unreachable {
+            node: node.to_owned(),
+            why,
+        })?;
+        let mut command = CommandLine::from_quoted(command);
+        command.transfer.clone_from(&request.command.transfer);
+        command.is_own = request.command.is_own;
+        let completed = Request {
+            command,
+            input,
+            ..request.clone()
+        };
+        self.local.carry_out_here(&completed, self.ends(request)).await
+    }
+
+    fn has_secret(&self, command: &CommandLine) -> bool {
+        !command.secrets.is_empty() || self.inventory.secrets().occur_in(command.as_str())
+    }
+
     fn with_observer(&self, request: &Request, mut command: String) -> String {
         let node = request
             .node
             .as_ref()
             .and_then(|it| self.inventory.node(it.as_str()));
         if let Some(node) = node.filter(|_| request.command.observes_host) {
-            command = crate::library::observe_host(&command, &node.environment);
+            // The observer's own text is an argument.
+            let mut environment = node.environment.clone();
+            environment.retain(|_, value| !self.inventory.secrets().occur_in(value));
+            command = crate::library::observe_host(&command, &environment);
         }
         match &request.command.observed {
             Some(services) => crate::library::observe(&command, services),

@@ -62,10 +62,14 @@ fn resume_asks_before_it_drops_a_half_done_branch() {
             .replace("IS_THERE", "succeeds \"test -e app\"")
             .replace("WORK", "UNPACK; FINISH");
         let place = after_failure("half-done", &runbook);
-        place.run(&["resume", "--yes"]).ends(9);
+        place
+            .run(&["resume", "--yes", "--answer", "repeat-undone-1=yes"])
+            .ends(9);
         assert_eq!(read(&place, "other"), None, "{runbook}");
         std::fs::remove_file(place.folder.path().join("app")).expect("the failed step made it");
-        place.run(&["resume", "--yes"]).ends(0);
+        place
+            .run(&["resume", "--yes", "--answer", "repeat-undone-1=yes"])
+            .ends(0);
         assert!(read(&place, "finished").is_some(), "{runbook}");
     }
 }
@@ -118,15 +122,26 @@ fn repeated_block_replaces_a_backup_only_after_a_yes() {
             let runbook = format!(r#"on a < finally < run "true" >; {step}; {DAMAGE} >"#);
             let place = after_failure("repeated-backup", &runbook);
             for _ in 0..2 {
-                place.run(&["resume", "--yes"]).ends(9);
+                place
+                    .run(&["resume", "--yes", "--answer", "repeat-undone-1=yes"])
+                    .ends(9);
                 assert_eq!(read(&place, backup).as_deref(), Some("old\n"), "{step}");
             }
             if is_moved {
                 std::fs::remove_file(place.folder.path().join(backup)).expect("it is ours");
-                place.run(&["resume", "--yes"]).ends(0);
+                place
+                    .run(&["resume", "--yes", "--answer", "repeat-undone-1=yes"])
+                    .ends(0);
             } else {
                 place
-                    .run(&["resume", "--yes", "--answer", "measured-again=yes"])
+                    .run(&[
+                        "resume",
+                        "--yes",
+                        "--answer",
+                        "repeat-undone-1=yes",
+                        "--answer",
+                        "measured-again=yes",
+                    ])
                     .ends(0);
             }
             assert_eq!(read(&place, backup).as_deref(), Some("new\n"), "{step}");
@@ -295,40 +310,14 @@ fn resume_sends_a_corrected_file_that_no_host_has_kept() {
 }
 
 #[test]
-fn yes_does_not_repeat_a_block_whose_cleanup_has_reverted_an_earlier_one() {
-    for (first, block, code) in [
-        ("touch maint", r#"finally < run "rm -f maint" >; FAIL"#, 8),
-        (
-            "touch maint",
-            r#"undo < run "rm maint" >; run "test -e maint -a -e fine""#,
-            8,
-        ),
-        (
-            "touch maint",
-            r#"finally < run "rm -f maint" >; run "touch maint"; FAIL"#,
-            0,
-        ),
-        (
-            "echo begin >> log",
-            r#"finally < run "echo end >> log" >; FAIL"#,
-            0,
-        ),
-        (
-            "touch maint",
-            r#"finally < run "rm maint" >; run "test -e maint"; FAIL"#,
-            8,
-        ),
-        ("touch $node", r#"undo < run "echo failed on $node" >; FAIL"#, 0),
-        ("touch other", r#"finally < run "rm -f maint" >; FAIL"#, 8),
-        ("touch other", r#"undo < run "rm -f maint" >; FAIL"#, 0),
-        (
-            "touch other",
-            r#"run "true"; finally < run "rm -f maint" >; FAIL"#,
-            0,
-        ),
+fn yes_repeats_a_block_only_after_its_own_undo() {
+    for (cleanup, code) in [
+        (r#"undo < run "rm -f maint" >"#, 0),
+        (r#"undo < run "false" >"#, 8),
+        (r#"finally < run "rm -f maint" >"#, 8),
     ] {
-        let runbook = format!("on a < run \"{first}\" >\non a < {block} >");
-        after_failure("earlier-setup", &runbook)
+        let runbook = format!(r#"on a < {cleanup}; run "touch maint"; FAIL >"#);
+        after_failure("own-undo", &runbook)
             .run(&["resume", "--yes"])
             .ends(code);
     }
@@ -412,7 +401,9 @@ fn work_does_not_resume_without_its_set_up() {
     let rest = r#"finally < locally < run "rm $flag" > >; on a < FAIL; run "ls $flag >finished || true" >"#;
     let set_up = r#"let flag = locally < run "mktemp flag.XXXX" >"#;
     let place = after_failure("named-set-up", &format!("{set_up}; {rest}"));
-    place.run(&["resume", "--yes"]).ends(0);
+    place
+        .run(&["resume", "--yes", "--answer", "repeat-setup=yes"])
+        .ends(0);
     assert!(read(&place, "finished").is_some_and(|it| it.starts_with("flag.")));
 
     let place = after_failure(
@@ -549,44 +540,6 @@ fn retry_checks_the_guards_of_its_step_again() {
 }
 
 #[test]
-fn repeated_block_keeps_its_backup() {
-    let saves = [
-        ("cp app.conf kept", "kept", 8),
-        ("cd . && nice cp -a ./app.conf app.conf.1", "app.conf.1", 8),
-        ("sed -i.1 s/old/new/ app.conf", "app.conf.1", 8),
-        ("tar -cf kept app.conf", "kept", 8),
-        ("cat app.conf | sort > app.bak", "app.bak", 8),
-        ("test -e kept || cp app.conf kept", "kept", 0),
-        ("test -f app.conf && cp app.conf{,.1} -p", "app.conf.1", 8),
-        ("dd if=app.conf of=app.conf-1", "app.conf-1", 8),
-        ("cp -b role app.conf", "app.conf~", 8),
-        ("mkdir -p d && cp -t d app.conf", "d/app.conf", 8),
-        ("cp -v app.conf app.conf.tmp >out 2>err.log", "app.conf.tmp", 8),
-        ("cp role kept && true nginx nginx-common", "kept", 0),
-    ];
-    for (save, file, code) in saves {
-        for (cleanup, code) in [
-            (r#"finally < note "over" >"#, 8),
-            (r#"finally < run "rm -f flag" >"#, code),
-            (r#"undo < run "rm -f flag" >"#, code),
-        ] {
-            let runbook = format!(r#"on a < run "{save}"; {cleanup}; run "echo new > app.conf"; FAIL >"#);
-            if !is_sampled(&runbook) {
-                continue;
-            }
-            let place = after_failure("kept-backup", &runbook);
-            let saved = read(&place, file).expect("the run has saved it");
-            place.run(&["resume", "--yes"]).ends(code);
-            assert_eq!(read(&place, file), Some(saved), "{runbook}");
-        }
-    }
-    let restored = r#"on a < run "cp app.conf kept"; undo < run "cp kept app.conf" >; run "echo new > app.conf"; FAIL >"#;
-    after_failure("kept-backup", restored)
-        .run(&["resume", "--yes"])
-        .ends(0);
-}
-
-#[test]
 fn guard_that_fails_during_a_question_is_not_blamed_on_the_run() {
     for runbook in GUARDED {
         let place = after_failure(
@@ -604,14 +557,13 @@ fn guard_that_fails_during_a_question_is_not_blamed_on_the_run() {
 }
 
 #[test]
-fn resume_has_the_set_up_and_repeats_no_other_work_or_it_asks() {
+fn yes_neither_lacks_a_set_up_nor_repeats_other_work() {
     let steps = [
         r#"on a < run "echo x >>once" >"#,
         r#"on a < run "touch flag" >"#,
         r#"finally < on a < run "rm -f flag" > >"#,
     ];
     let orders = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];
-    let mut resumed = 0;
     for order in orders {
         let apart =
             order.map(|it| steps[it]).join("; ") + r#"; on a < FAIL; run "ls flag >finished || true" >"#;
@@ -620,10 +572,8 @@ fn resume_has_the_set_up_and_repeats_no_other_work_or_it_asks() {
             place.run(&["resume", "--yes"]);
             assert_eq!(read(&place, "once").as_deref(), Some("x\n"), "{runbook}");
             assert_ne!(read(&place, "finished").as_deref(), Some(""), "{runbook}");
-            resumed += usize::from(read(&place, "finished").is_some());
         }
     }
-    assert!(resumed >= 3, "a set-up beside its `finally` needs no question");
 }
 
 #[test]
@@ -717,7 +667,9 @@ fn folder_that_a_finally_has_removed_does_not_come_back_empty() {
         r#"copy "role" to "st/role""#,
     ] {
         let place = after_failure("staging", &format!("{make}; on a < {fill} >; {remove}; {work}"));
-        place.run(&["resume", "--yes"]).ends(0);
+        place
+            .run(&["resume", "--yes", "--answer", "repeat-setup=yes"])
+            .ends(0);
         assert_eq!(read(&place, "seen").as_deref(), Some("role\n"));
         let place = after_failure("staging", &format!("{make}; {remove}; on a < {fill} >; {work}"));
         place.run(&["resume", "--yes"]).ends(8);
@@ -744,7 +696,9 @@ fn resume_asks_before_it_forgets_a_half_done_rollback() {
 fn repeated_block_keeps_the_output_file_of_a_run() {
     let runbook = r#"on a < run "cat app.conf" output-file=kept; finally < run "true" >; run "echo new >app.conf"; FAIL >"#;
     let place = after_failure("kept-output", runbook);
-    place.run(&["resume", "--yes"]).ends(9);
+    place
+        .run(&["resume", "--yes", "--answer", "repeat-undone-1=yes"])
+        .ends(9);
     assert_eq!(read(&place, "kept").as_deref(), Some("old\n"));
 }
 
@@ -760,42 +714,10 @@ fn yes_does_not_repeat_work_that_no_cleanup_has_reverted() {
         let place = after_failure("unreverted", &runbook);
         place.run(&["resume", "--yes"]).ends(8);
         place.run(&["resume", "--mark", "done", "2", "a", "once"]).ends(0);
-        place.run(&["resume", "--yes"]).ends(0);
+        place
+            .run(&["resume", "--yes", "--answer", "repeat-undone-1=yes"])
+            .ends(0);
         assert_eq!(read(&place, "log").as_deref(), Some("x\n"), "{runbook}");
-    }
-}
-
-#[test]
-fn resume_asks_exactly_if_the_failed_command_has_rolled_back() {
-    let frames = [
-        "test -e fine || { HANDLER; exit 1; }",
-        "test -e fine || (HANDLER && false)",
-        "if ! test -e fine; then HANDLER; exit 1; fi",
-        "back() { HANDLER; exit 1; }; test -e fine || back",
-        r"set +e; test -e fine; r=\$?; if [ \$r != 0 ]; then HANDLER; fi; exit \$r",
-        "die() { exit 1; }; test -e fine || { HANDLER; die; }",
-        "test -e fine || { HANDLER && exit 1 || exit 2; }",
-        "trap 'HANDLER' ERR; test -e fine",
-        "back() { HANDLER; }; trap back ERR; test -e fine",
-    ];
-    let handlers = [
-        "cp role app.conf",
-        "echo old >app.conf",
-        "sed -i d app.conf",
-        "echo failed >&2",
-        "cat role",
-        "date | tee -a log",
-    ];
-    let crossed = frames.map(|frame| handlers.map(|it| frame.replace("HANDLER", it)));
-    for code in crossed.iter().flatten().filter(|it| is_sampled(it)) {
-        let runbook = format!(r#"on a < run "echo new >app.conf"; run "set -e; {code}" >"#);
-        let place = after_failure("inline-rollback", &runbook);
-        if read(&place, "app.conf").as_deref() == Some("new\n") {
-            place.run(&["resume"]).ends(0);
-            continue;
-        }
-        place.run(&["resume", "--yes"]).ends(8);
-        place.run(&["resume", "--answer", "count-as-done=yes"]).ends(0);
     }
 }
 

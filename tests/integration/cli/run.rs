@@ -45,7 +45,13 @@ fn flags_are_checked_before_anything_runs() {
         .ends(2)
         .complains("NAME=yes or NAME=no");
     place.write("b.runbook", "param c: command = \"true\"\non node1 < run $c >\n");
-    let set = ["run", "b.runbook", "--sim", "--set", "c=make; rm -rf /x"];
+    let set = [
+        "run",
+        "b.runbook",
+        "--sim",
+        "--set",
+        "c=make && make install; rm -rf /x",
+    ];
     place.run(&set).ends(3).complains("check::hidden_status");
     place
         .run(&[&set[..], &["--override", "hidden_status=drill"]].concat())
@@ -211,12 +217,12 @@ fn values_and_answers_are_checked_before_the_run() {
 fn a_mistyped_override_is_told_beside_findings() {
     let place = Place::new();
     place.write("a.runbook", "on mds_nodes < stop pstorage-mdsd >\n");
-    let told = place.run(&["run", "--sim", "a.runbook", "--override", "stops_to_many=why"]);
+    let told = place.run(&["run", "--sim", "a.runbook", "--override", "quorumm=why"]);
     told.ends(2);
     assert!(told.err.contains("check::stops_too_many"), "{}", told.err);
     assert!(
         told.err
-            .contains("cannot override `stops_to_many`: the name is unknown"),
+            .contains("cannot override `quorumm`: the name is unknown"),
         "{}",
         told.err
     );

@@ -202,7 +202,7 @@ fn resume_repeats_the_block_whose_undo_failed() {
     let place = Place::new(&format!("on all_nodes < try < {block} > >"));
     assert_eq!(place.carry_out().0, 1);
     place.write("repaired", "");
-    let (code, printed) = ending(&place.quorate("resume --yes"));
+    let (code, printed) = ending(&place.quorate("resume --yes --answer repeat-undone-1=yes"));
     assert_eq!((code, place.log().as_str()), (0, "a a b"), "{printed}");
 }
 

@@ -3,35 +3,6 @@
 use crate::local_host::{Host, told};
 
 #[test]
-fn saved_command_arrives_unchanged_or_draws_a_warning() {
-    let host = Host::new("dash");
-    for place in [
-        "echo $c >out",
-        "echo $c | tee out",
-        r"printf '%s\\n' $c >out",
-        "{ echo $c; } >out",
-    ] {
-        for command in [
-            "sync",
-            "rm -f old",
-            "rm 'old notes'",
-            "gzip *.toml",
-            "ls ~",
-            "ls  a # all",
-        ] {
-            let head = format!("verb keep(c: command) < run \"{place}\" >");
-            let ran = host.run_with(&head, &format!("keep \"{command}\""), &[]);
-            let is_unchanged = host.take("out") == Some(format!("{command}\n"));
-            assert_eq!(
-                is_unchanged,
-                !told(&ran).contains("check::"),
-                "{place}: {command}"
-            );
-        }
-    }
-}
-
-#[test]
 fn text_of_a_command_is_one_word() {
     for (name, host) in Host::all() {
         let head = r#"verb keep(c: command) < let text = "$c"; run "echo $text >out" >"#;

@@ -124,16 +124,6 @@ fn run_takes_many_commands_and_values() {
 }
 
 #[test]
-fn check_warns_of_an_argument_that_only_the_last_step_gets() {
-    let host = Host::new("dash");
-    for (code, count) in [("fine && save", 1), ("cd bin && save", 0), ("save", 0)] {
-        let runbook =
-            format!("verb preview(c: command) < run \"$c --dry-run\" >\non a < preview \"{code}\" >");
-        assert_eq!(host.findings_of_whole(&runbook).len(), count, "{code}");
-    }
-}
-
-#[test]
 fn function_with_a_computed_name_keeps_its_set_e() {
     for (name, host) in Host::all() {
         for call in ["do_$s", "\"do_${s}\"", "do_$(echo $s)", "do_%v", "%v"] {

@@ -109,21 +109,6 @@ fn amount_in_another_spelling_is_not_left_out_of_a_maximum() {
 }
 
 #[test]
-fn loop_removes_nothing_if_the_file_to_keep_is_null() {
-    let host = Host::new("dash");
-    for (kept, goes_on) in [("null", false), ("None", false), ("r2", true)] {
-        host.write("r1", "");
-        let removal = r#"for r in (probe "ls r1" | lines) < if $r is not $kept < run "rm $r" > >"#;
-        assert_passes(
-            &host,
-            &format!("let kept = probe \"echo {kept}\"\n{removal}"),
-            goes_on,
-        );
-        assert_eq!(host.take("r1").is_none(), goes_on);
-    }
-}
-
-#[test]
 fn lone_size_doubts_other_sizes_and_nothing_else() {
     let host = Host::new("dash");
     for (other, is_size) in [
@@ -183,37 +168,6 @@ fn invisible_characters_hide_no_word_from_a_guard() {
         r#"require ((probe "cat states" | match "lag {n: int}" | get n | max) is 1)"#,
         false,
     );
-}
-
-#[test]
-fn test_of_several_files_is_no_answer() {
-    for (_, host) in Host::all() {
-        for passes in [true, false] {
-            assert_passes(&host, r#"require (succeeds "! [ -e *.lock ]")"#, passes);
-            assert_passes(&host, r#"run "if test -f *.lock; then false; fi""#, passes);
-            host.write("1.lock", "");
-            host.write("2.lock", "");
-        }
-    }
-}
-
-#[test]
-fn empty_list_is_not_printed_as_an_item() {
-    let host = Host::new("dash");
-    for step in [
-        r"printf './old/%s\\n' $l | xargs -r rm -rf",
-        r"printf './old/%s\\0' $t | xargs -0 rm -rf",
-        r"echo $t | sed 's|^|./old/|' | grep old | xargs -r rm -rf",
-        r"echo $t | grep -Ev keep | sed 's|^|./old/|' | xargs -r rm -rf",
-        r"echo $t | sed 's|^|./old/|' | xargs -r rm -rf",
-        r"for f in ./old/*; do [ \$(basename \$f) = $t ] || rm -rf \$f || exit; done",
-        r"printf 'server %s;\\n' $l >log",
-    ] {
-        for name in ["", "x"] {
-            let block = format!("let t = probe \"echo {name}\"; let l = $t | lines; run \"{step}\"");
-            assert_passes(&host, &block, !name.is_empty());
-        }
-    }
 }
 
 #[test]

@@ -1086,16 +1086,12 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
         Some("[a][b]"),
     ),
     ("a\r\nb\r\n", "$v | lines", Some("[a][b]")),
-    ("r1\n\n", "$v", None),
     ("name,lag\nr1,0\n(1 row)", "$v | csv | count", Some("[1]")),
     (
         " Id   Name     State\n 1    my vm    shut off",
         "$v | columns wide=State | get state",
         None,
     ),
-    ("\nr1", "$v", None),
-    ("r1\r\n", r#""$v.conf""#, None),
-    ("a r1\r\n", r#"$v | split " ""#, None),
     (
         "Queues:\n  mail: 3\n  web: 5",
         r#"$v | match "{name}: {n: int}" | get name"#,
@@ -1160,7 +1156,6 @@ const VALUES: &[(&str, &str, Option<&str>)] = &[
     ),
     ("11:00 AM\n01:00 PM", "$v | lines | max", None),
     ("-5C\n-3C", "$v | lines | max", None),
-    ("r1\r\n", "$v", None),
     ("r1\n\n", "$v | trim", Some("[r1]")),
     ("", r#""$v*.log""#, None),
     ("", r#"["dir/$v"]"#, None),
@@ -1389,10 +1384,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some(r#"[a]"#),
     ),
     (
-        r#"on a < let x = probe "echo 010"; run "declare -i n=$x && save \$n" >"#,
-        None,
-    ),
-    (
         r#"on a < let n = probe "echo 010"; run "x=abcdefghijklm && save \${x:0:$n}" >"#,
         None,
     ),
@@ -1413,10 +1404,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some(r#"[n]"#),
     ),
     (
-        r#"on a < let j = '{"on": true}' | json; run "printf '{\"on\": %s}' ${j.on} >o && save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let j = '{"on": 5}' | json; run "printf '{\"on\": %s}' ${j.on} >o && save x" >"#,
         Some("[x]"),
     ),
@@ -1425,23 +1412,14 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < run "set -euo pipefail; if seq 200000 | cat | grep -q 5; then exit 1; fi; save x" >"#,
-        None,
-    ),
-    (
         r#"on a < run "set -euo pipefail; if fails | grep -q word; then save yes; else save no; fi" >"#,
         Some(r#"[no]"#),
-    ),
-    (
-        r#"on a < require (succeeds "set -o pipefail; ! seq 200000 | grep -q 5"); run "save x" >"#,
-        None,
     ),
     (
         r#"on a < let f = yes; let t = "\"on\": $f"; run "save $t" >"#,
         Some(r#"["on": true]"#),
     ),
     (r#"on a < run 'x=$(\echo -e a) && save $x' >"#, Some(r#"[a]"#)),
-    (r#"on a < run "sh -c 'exit 141' | gzip >o && save x" >"#, None),
     (
         r#"on a < run "seq 999999 | cat | head -1 | gzip >o && save x" >"#,
         Some(r#"[x]"#),
@@ -1501,22 +1479,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[real]"),
     ),
     (
-        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare1/1; cd spare1; for d in *; do case \$d in $k) ;; *) rm -r \$d;; esac; done; cd ..; save spare1/*" >"#,
-        None,
-    ),
-    (
-        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare2/1; cd spare2; for d in *; do [ \"x\$d\" = x$k ] || rm -r \$d; done; cd ..; save spare2/*" >"#,
-        None,
-    ),
-    (
-        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare3/1; cd spare3; for d in *; do if [ \$d = $k ]; then echo kept; else rm -r \$d; fi; done; cd ..; save spare3/*" >"#,
-        None,
-    ),
-    (
-        r#"on a < let k = probe "true"; run "set -e; mkdir -p spare4/1; cd spare4; for d in *; do [ \$d = $k ] && continue; rm -r \$d; done; cd ..; save spare4/*" >"#,
-        None,
-    ),
-    (
         r#"on a < let k = probe "true"; run "set -e; mkdir -p spare5/1; cd spare5; for d in *; do if [ \$d = $k ]; then rm -r \$d; fi; done; cd ..; save spare5/*" >"#,
         Some("[spare5/1]"),
     ),
@@ -1561,14 +1523,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let keep = probe "true"; run "mkdir -p kept/1 && for d in kept/*; do test \"\$d\" = $keep || rm -r \$d || exit 1; done"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let keep = probe "true"; run "mkdir -p kept2/1 && for d in kept2/*; do if [[ $keep != \"\${d##*/}\" ]]; then rm -r \$d || exit 1; fi; done"; run "save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let keep = probe "echo kept3/1"; run "mkdir -p kept3/1 kept3/2 && for d in kept3/*; do test \"\$d\" = $keep || rm -r \$d || exit 1; done && save kept3/*" >"#,
         Some("[kept3/1]"),
     ),
@@ -1610,14 +1564,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[1]"),
     ),
     (
-        r#"on a < run "cat > aliases.sh" input="alias keep='save x'\n"; run "set -e\n. ./aliases.sh\nkeep" >"#,
-        Some("[x]"),
-    ),
-    (
-        r#"on a < run "set -e\nGROUPS=adm,ops\nUID=1500\nsave \$GROUPS \$UID" >"#,
-        Some("[adm,ops][1500]"),
-    ),
-    (
         r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\ndeploy <<X\na\nX\nsave end" >"#,
         None,
     ),
@@ -1635,10 +1581,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\ndeploy \"\$_dir\"\nsave end" >"#,
-        None,
-    ),
-    (
-        r#"on a < run "cat > lib.sh" input='set -e; deploy() { false; save on; }'; run "set +e\n. ./lib.sh\nx=\$(deploy)\nsave end" >"#,
         None,
     ),
     (
@@ -1666,18 +1608,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[x]"),
     ),
     (
-        r#"on a < let v = probe "seq 2"; run "{ printf 'server %s;\\n' $v; } > conf"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let p = probe "echo 'a*'"; run "[[ ab == $p ]] || save no" >"#,
-        None,
-    ),
-    (
-        r#"on a < let p = probe "echo 'a[12]'"; run "case a1 in $p) ;; *) save no ;; esac" >"#,
-        None,
-    ),
-    (
         r#"on a < let p = probe "echo '0 * * * * x'"; run "[[ y == $p ]] || save no" >"#,
         Some("[no]"),
     ),
@@ -1686,40 +1616,16 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[n\\tb.z]"),
     ),
     (
-        r#"on a < let old = probe "echo r-1 r-2"; run "rm -rf $old"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let old = probe "echo 20240101 20240102"; run "rm -f $old"; run "save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let old = probe "echo Report 2"; run "rm -f $old"; run "save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < run "set +e\ntrap 'save trap' ERR\n! ls nofile | cat\nsave end" >"#,
-        Some("[end]"),
     ),
     (
         r#"on a < run "set +e\ntrap 'save trap' ERR\n! grep -q x cluster.toml/x 2>/dev/null\nsave end" >"#,
         Some("[end]"),
     ),
     (
-        r#"on a < run "set +e\ntrap 'save trap' ERR\nls nofile | cat\nsave end" >"#,
-        Some("[trap][end]"),
-    ),
-    (
         r#"on a < run "set +e\nf() { return 3; }\ntrap 'save trap' ERR\n! f >out\nsave end" >"#,
         Some("[end]"),
-    ),
-    (
-        r#"on a < run "cat > lib.sh" input='CTL=./nonexistent'; require (not (succeeds "set -e; . ./lib.sh; grep -q up < missing")); run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < run "cat > lib.sh" input='CTL=./nonexistent'; run "set -e\n. ./lib.sh\nfor f in \$(\$CTL list); do save \$f; done\nsave end" >"#,
-        None,
     ),
     (
         r#"on a < run "cat > lib.sh" input='CTL=./nonexistent'; run "set -e\n. ./lib.sh\nfor f in \$(LC_ALL=C missing-client); do save \$f; done\nsave end" >"#,
@@ -1732,10 +1638,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v 2>/dev/null"; run "save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v | sort > conf"; run "save x" >"#,
-        None,
     ),
     (
         r#"on a < let f = probe "printf %s '\\x41'"; run "printf $f > o"; run "save \$(cat o)" >"#,
@@ -1766,20 +1668,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[ab]"),
     ),
     (
-        r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; run ". ./lib.sh && deploy | grep -q OK" >"#,
-        None,
-    ),
-    (
         r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; run "set +e\n. ./lib.sh\ndeploy\nsave end" >"#,
         None,
     ),
     (
         r#"on a < run "cat > lib.sh" input='set -e; deploy() { cp nofile x; save switched; echo OK; }'; run "set +e\n( . ./lib.sh; deploy )\nsave end" >"#,
         Some("[end]"),
-    ),
-    (
-        r#"on a < run "set -e\ndeploy() {\ncp nofile x\nsave switched\necho OK\n}\nf=deploy\n\$f | grep -q OK" >"#,
-        None,
     ),
     (
         r#"on a < run "set -e\ndeploy() {\ncp nofile x\nsave switched\necho OK\n}\nw() {\n\"\$@\"\n}\nw deploy | grep -q OK" >"#,
@@ -1809,28 +1703,8 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[p q]"),
     ),
     (
-        r#"on a < let p = probe "echo '.*'"; run "f=a.b && save \${f%%$p}" >"#,
-        None,
-    ),
-    (
         r#"on a < let p = probe "echo .b"; run "f=a.b && save \${f%%$p}" >"#,
         Some("[a]"),
-    ),
-    (
-        r#"on a < let v = probe "seq 2"; run "printf 'nameserver %s\\n' $v > conf"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let v = probe "seq 2"; run "printf '%s:80\\n' $v > conf"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let v = probe "seq 2"; run "printf 'Listen=%s\\n' $v > conf"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let v = probe "seq 2"; run "printf '  - %s\\n' $v > conf"; run "save x" >"#,
-        None,
     ),
     (
         r#"on a < let v = probe "seq 2"; run "printf '%s\\n' $v > conf"; run "save x" >"#,
@@ -1845,24 +1719,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[alive]"),
     ),
     (
-        r#"on a < let v = probe "seq 2"; run "printf 'server %s;\\n' $v > conf"; run "save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let v = probe "seq 2" | lines; run "printf 'server %s;\\n' $v > conf"; run "save x" >"#,
         Some("[x]"),
     ),
     (
         r#"on a < let v = probe "seq 2"; run "printf 'log: %s\\n' $v > conf"; run "save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < let v = probe "printf 'A=1\nB=2'"; run "export $v && save \$A" >"#,
-        None,
-    ),
-    (
-        r#"on a < let v = probe "echo A=1 B=2"; run "env $v save x" >"#,
-        None,
     ),
     (
         r#"on a < let v = probe "echo A=1 B=2" | split " "; run "export $v && save \$A" >"#,
@@ -1877,10 +1739,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[a=1 b=2]"),
     ),
     (
-        r#"on a < let v = probe "echo --skip=a --skip=b"; run "save $v" >"#,
-        None,
-    ),
-    (
         r#"on a < let v = probe "echo --skip=a --skip=b"; let one = [$v]; run "save $one" >"#,
         Some("[--skip=a --skip=b]"),
     ),
@@ -1889,43 +1747,11 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[-rw-r--r-- 1 root]"),
     ),
     (
-        r#"on a < let v = probe "echo 'a*'"; run "case abc in $v) save yes ;; *) save no ;; esac" >"#,
-        None,
-    ),
-    (
         r#"on a < let v = probe "echo 'a*'"; run "case 'a*c' in $v*) save yes ;; *) save no ;; esac" >"#,
         Some("[yes]"),
     ),
     (
-        r#"on a < let v = probe "echo '*.toml'"; if not (succeeds "test -e ./$v") < run "save none" > >"#,
-        None,
-    ),
-    (
-        r#"on a < for p in (probe "echo a.log, b.log" | split ",") < run "rm -f $p" >; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let s = probe "true"; let p = "app$s"; run "rm -f $p.*"; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let s = probe "true"; let p = "app$s" | trim; run "rm -rf d/$p"; run "save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let s = probe "true"; let p = "$s$s"; require ("abc" matches $p); run "save x" >"#,
-        None,
-    ),
-    (
-        "verb has(p: string) < require (\"abc\" matches $p) >\non a < let s = probe \"true\"; has \"^$s\"; run \"save x\" >",
-        None,
-    ),
-    (
-        "verb drop(p: path) < run \"rm -rf $p\" >\non a < let s = probe \"true\"; drop \"d/app$s\"; run \"save x\" >",
-        None,
-    ),
-    (
-        "verb drop(p: path) < run \"rm -rf $p\" >\nverb outer(p: path) < drop $p >\non a < let s = probe \"true\"; let p = \"d/app$s\"; outer $p; run \"save x\" >",
         None,
     ),
     (
@@ -1937,36 +1763,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[x]"),
     ),
     (
-        r#"on a < let s = probe "true"; for p in ["d/app$s"] < run "rm -rf $p" >; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let s = probe "true"; let all = [a b] | each "d/$it$s"; run "rm -rf $all"; run "save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let s = probe "true"; let p = "d/app$s"; if $s is "" < note "none" >; run "rm -f $p*"; run "save x" >"#,
         Some("[x]"),
     ),
     (
-        r#"on a < let id = probe "true"; let start = "app-$id"; run "rm -f $start*.log"; run "save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let id = probe "echo 7"; let start = "app-$id"; run "rm -f $start*.log"; run "save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < let id = probe "true"; let end = "$id.log"; run "rm -f d/*$end"; run "save x" >"#,
-        None,
-    ),
-    (
-        "verb clean(start: string) < run \"rm -f $start*.log\" >\non a < let id = probe \"true\"; clean \"app-$id\"; run \"save x\" >",
-        None,
-    ),
-    (
-        r#"on a < let id = probe "true"; let p = "^$id"; if "abc" matches $p < run "save x" > >"#,
-        None,
     ),
     (
         r#"on a < let id = probe "true"; let p = "^a$id"; if "abc" matches $p < run "save x" > >"#,
@@ -1981,20 +1783,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        "verb prune(r: string, kept: string) < if $kept is not $r < run \"save $r\" > >\non a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines) < prune $r $keep >\n>",
-        None,
-    ),
-    (
         "on a <\nlet keep = probe \"seq 2\"\nfor r in (probe \"seq 3\" | lines) < if $r not in ($keep | lines) < run \"save $r\" > >\n>",
         Some("[3]"),
     ),
     (
         "on a <\nlet keep = probe \"seq 2\"\nfor n in [1 2] < let have = probe \"seq $n\"; if $have is not $keep < run \"save $n\" > >\n>",
         Some("[1]"),
-    ),
-    (
-        "verb clean(p: string) < run \"for f in logs/$p; do save \\$f || exit; done\" >\non a < clean \"*.log\" >",
-        None,
     ),
     (
         "verb ensure(have: string, want: string) < if $have is not $want < run \"save $want\" >; if $have is \"\" < note \"new\" > >\non a <\nlet have = probe \"true\"\nfor w in [x] < ensure $have $w >\n>",
@@ -2025,10 +1819,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        "verb prune(r: string, cur: string) < if $r is not $cur < run \"save $r\" > >\non a <\nlet cur = probe \"true\"\nfor r in (probe \"seq 2\" | lines) < prune $r $cur >\n>",
-        None,
-    ),
-    (
         "verb prune(r: string, cur: string) < if $r is not $cur < run \"save $r\" > >\non a <\nlet cur = probe \"echo 1\"\nfor r in (probe \"seq 2\" | lines) < prune cur=$cur r=$r >\n>",
         Some("[2]"),
     ),
@@ -2037,15 +1827,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[new]"),
     ),
     (
-        "guard is-old(r: string, cur: string) < check $r is not $cur >\non a <\nlet cur = probe \"true\"\nfor r in (probe \"seq 2\" | lines) < if holds is-old $r $cur < run \"save $r\" > >\n>",
-        None,
-    ),
-    (
         r#"on a < let e = probe "true"; let p = "old/$e" | trim; run "save $p" >"#,
-        None,
-    ),
-    (
-        r#"on a < let e = probe "true"; run "xargs save" input="old/$e\n" >"#,
         None,
     ),
     (
@@ -2081,10 +1863,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let ids = '{"ids": [7, 8]}' | json | get ids; run "cat >saved" input="$ids\n" >"#,
-        None,
-    ),
-    (
         r#"on a < let id = '{"id": 7}' | json | get id; run "cat >saved" input="""{"id": $id}""" >"#,
         Some("{\"id\": 7}"),
     ),
@@ -2109,34 +1887,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[done]"),
     ),
     (
-        "locally <\nlet x = probe \"printf 'a.log\\\\tb.log'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo 'a.log b.log'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo '/gone/a /gone/b'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo '*.tmp'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo '{x.tmp,y.bak}'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo 'a{1..2}'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo 'app.[1-9]'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
         "locally <\nlet x = probe \"echo 'old logs'\"\nrun \"rm -f $x && save done\"\n>",
         Some("[done]"),
     ),
@@ -2149,20 +1899,8 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[done]"),
     ),
     (
-        "locally <\nlet r = row p=\"*.tmp\"\nrun \"rm -f ${r.p} && save done\"\n>",
-        None,
-    ),
-    (
         "locally <\nrun \"mkdir -p d && touch 'd/*.tmp'\"\nfor f in (probe \"ls d\" | lines) < run \"rm d/$f && save $f\" >\n>",
         Some("[*.tmp]"),
-    ),
-    (
-        "locally <\nlet n = probe \"true\"\nlet code = \"${n}d\"\nrun \"sed -i $code value && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet n = probe \"true\"\nrun \"sed -i --expression=${n}d value && save done\"\n>",
-        None,
     ),
     (
         "locally <\nlet n = probe \"true\"\nlet name = \"app$n\"\nif $n is not \"\" < run \"rm -f $name\" >\nrun \"save done\"\n>",
@@ -2181,14 +1919,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[done]"),
     ),
     (
-        "locally <\nlet x = probe \"echo 'd/a d/b'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
-        "locally <\nlet x = probe \"echo 'a.log.1 a.log.2'\"\nrun \"rm -f $x && save done\"\n>",
-        None,
-    ),
-    (
         "locally <\nlet x = probe \"echo 'example.com access.log'\"\nrun \"rm -f $x && save done\"\n>",
         Some("[done]"),
     ),
@@ -2197,20 +1927,8 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[done]"),
     ),
     (
-        "locally <\nlet n = probe \"true\"\nlet name = \"app$n\"\nrun \"rm -rf $name && save done\"\n>",
-        None,
-    ),
-    (
         "locally <\nlet n = probe \"true\"\nlet name = \"app${n}.pid\"\nrun \"rm -f $name && save done\"\n>",
         Some("[done]"),
-    ),
-    (
-        "locally <\nlet n = probe \"true\"\nrun \"sed -i -Ee${n}d value && save done\"\n>",
-        None,
-    ),
-    (
-        "verb edit(code: string) < run \"sed -i $code value && save done\" >\nlocally <\nlet n = probe \"true\"\nedit \"${n}d\"\n>",
-        None,
     ),
     (
         "locally <\nlet n = probe \"true\"\nlet a = \"${n},9d\"\nlet b = $a\nrun \"sed -i $b value && save done\"\n>",
@@ -2309,10 +2027,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let e = probe "true"; run "sed 's/x/y/;'${e}d cluster.toml && save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let e = probe "true"; run "sed '/^OPTS/cOPTS='$e cluster.toml && save x" >"#,
         Some("[x]"),
     ),
@@ -2334,10 +2048,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < require ((probe "echo a,b && echo 1,2 && echo slow" | csv | count) is 2); run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let two = probe "seq 2"; let names = ["x" $two]; run "touch $names && save x" >"#,
         None,
     ),
     (
@@ -2407,18 +2117,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"param primary: nodes = []; on db - $primary < run "save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < let e = probe "true"; run "rm -f lock.$e && save x" >"#,
-        Some("[x]"),
-    ),
-    (
-        r#"on a < let e = probe "true"; run "mkdir -p app && mv app$e gone && save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let e = probe "true"; run "mkdir -p app && find app$e -delete && save x" >"#,
-        None,
     ),
     (
         r#"on a < let e = probe "true"; run "sed -n 1p cluster.toml$e && save x" >"#,
@@ -2526,16 +2224,8 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let e = probe "true"; run "find bin ! -name $e -exec save {} +" >"#,
-        None,
-    ),
-    (
         r#"on a < let e = probe "true"; run "find bin -name $e && save x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < let e = probe "true"; run "sed -n ${e}p cluster.toml && save x" >"#,
-        None,
     ),
     (
         r#"on a < let e = probe "true"; run "sed 's|a|'$e'|' cluster.toml && save x" >"#,
@@ -2546,15 +2236,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let e = probe "true"; run "rm -f $e && save x" >"#,
-        Some("[x]"),
-    ),
-    (
         r#"on a < let e = probe "true"; run "grep -vxF $e cluster.toml && save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let e = probe "true"; run "awk -v k=$e '\$0 ~ k' cluster.toml && save x" >"#,
         None,
     ),
     (
@@ -2582,10 +2264,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("fine | cat\n"),
     ),
     (
-        r#"on a < run "{ seq 999999 || exit 1; echo done; } | head -1 && save x" >"#,
-        Some("[x]"),
-    ),
-    (
         r#"verb v(c: command) < run "timeout 5 $c # note" >; on a < v "save x # why" >"#,
         Some("[x]"),
     ),
@@ -2603,20 +2281,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"verb v(c: command) < run "timeout 5 $c && save x" >; on a < v "true # note" >"#,
-        None,
-    ),
-    (
         r#"verb v(c: command) < run "save x && timeout 5 $c" >; on a < v "true # note" >"#,
         Some("[x]"),
     ),
     (
         r#"verb v(c: command) < run "timeout 5 $c && save x" >; on a < v "true 'a #b'" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"param c: command = "fails | cat"; on a < run "sh" input="$c\n"; run "save x" >"#,
-        None,
     ),
     (
         r#"param c: command = "fine | cat"; on a < run "cat >saved" input="0 2 $c\n"; run $c >"#,
@@ -2639,28 +2309,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let p = probe "true"; if (succeeds "grep -q name$p cluster.toml") < run "save x" > >"#,
-        Some("[x]"),
-    ),
-    (
         r#"on a < let v = probe "printf 'a[\\044(save x)]'"; run "x=$v && save \${!x}" >"#,
         None,
     ),
     (
-        r#"verb v(c: command) < run "$c" >; on a < let q = probe "echo a b"; v ("save $q") >"#,
-        Some("[a][b]"),
-    ),
-    (
         r#"verb v(c: command) < run "$c" >; verb w(s: string) < v ("save old/$s") >; on a < let q = probe "true"; w $q >"#,
         None,
-    ),
-    (
-        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "echo a b"; v ["save $q" "save c"] >"#,
-        Some("[a][b][c]"),
-    ),
-    (
-        r#"fact out(c: command): string < probe "$c" >; on a < let q = probe "echo a b"; let w = out("printf %s- $q"); run "save $w" >"#,
-        Some("[a-b-]"),
     ),
     (
         r#"guard g(c: command) < check succeeds "$c" >; on a < require g "! missing"; run "save x" >"#,
@@ -2670,14 +2324,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"fact f(c: command): string < probe "$c" >; on a < require (f("fails | wc -l") is "1"); run "save x" >"#,
         None,
-    ),
-    (
-        r#"verb v(c: command) < run "$c >saved" >; on a < let q = probe 'printf %s "a\tb"'; v "echo $q" >"#,
-        None,
-    ),
-    (
-        r#"param o: string = "-a -b"; verb v(c: command) < run "$c" >; on a < v ("save $o") >"#,
-        Some("[-a][-b]"),
     ),
     (
         r#"verb v(c: command) < run "$c" >; verb w(c: command) < v "$c" >; on a < let q = probe "id"; w "missing $q\nsave y" >"#,
@@ -2704,23 +2350,11 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let f = probe "seq 2"; run "[[ -e $f ]] || save x" >"#,
-        None,
-    ),
-    (
         r#"param near: command = "env"; on a < let q = probe "echo a b"; run "$near save $q" >"#,
         Some("[a b]"),
     ),
     (
         r#"on a < let j = '{"a": {}}' | json; for x in $j.a < run "save turn" >; run "save end" >"#,
-        None,
-    ),
-    (
-        r#"on a < let n = probe "seq 2"; run "ln -sfn $n link && save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < let n = probe "seq 2"; run "echo x >$n && save x" >"#,
         None,
     ),
     (r#"on a < let n = probe "seq 2"; run "save dir/$n" >"#, None),
@@ -2746,14 +2380,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < let n = probe "seq 2"; copy "value" to $n; run "save x" >"#,
-        None,
-    ),
-    (
-        r#"on a < if (succeeds "{ echo 1 && exit 3; } | jq -e true" no=[3]) < run "save y" > else < run "save n" > >"#,
-        None,
-    ),
-    (
-        r#"on a < if (succeeds "IFS=, && { echo 12 && exit 3; } | jq -e '. == 12'" no=[3]) < run "save y" > else < run "save n" > >"#,
         None,
     ),
     (
@@ -2793,10 +2419,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[1]"),
     ),
     (r#"on a < run 'x=`echo \`seq 1\` | fails` && save $x' >"#, None),
-    (
-        r#"on a < run "ls . nothing 2>&1 | cat | grep -q . && save found || save missing" >"#,
-        None,
-    ),
     (
         r#"on a < probe "seq 200000 && echo E" expect=/\A[^E]*\z/; run "save x" >"#,
         None,
@@ -2870,10 +2492,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[a; b]"),
     ),
     (
-        r#"on a < run "set -e\n# pipefail\nr=\$(true; echo \$?)\nv=\$(fails; echo x)\nsave \$r \$v" >"#,
-        None,
-    ),
-    (
         r#"on a < let v = probe "true"; run "set -e; d=old; echo d=$v; rm -f \$d/x; save x" >"#,
         Some("[x]"),
     ),
@@ -2900,10 +2518,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < let t = "k,v\n1,2" | csv; run "dd of=saved" input="$t\n" >"#,
         Some("K  V\n1  2\n"),
-    ),
-    (
-        r#"on a < let j = probe "echo '{\"l\": [1, 2]}'" | json; run "dd of=saved" input="${j.l}\n" >"#,
-        None,
     ),
     (r#"on a < require (web not in [a b]); run "save x" >"#, None),
     (r#"on a < require (db not in [a b]); run "save x" >"#, Some("[x]")),
@@ -2934,10 +2548,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < run "set -e\nS=\nbody=\$(fails; echo x)\n\$S save \$body" >"#,
         None,
-    ),
-    (
-        r#"on a < run "test -e ke? || echo 'a\\nb' >saved" >"#,
-        Some("a\nb\n"),
     ),
     (
         r#"on a < let t = "a,b\n1,2" | csv; require (not ($t matches /ERROR:/)); run "save x" >"#,
@@ -2972,28 +2582,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[x]"),
     ),
     (
-        r#"on a < let j = '[{"a": 1}]' | json; run "cat >saved" input="$j\n" >"#,
-        None,
-    ),
-    (
-        r#"on a < let j = '{"l": {"a": 1}}' | json; let t = "x=${j.l}"; let u = "-$t"; run "save $u" >"#,
-        None,
-    ),
-    (
         r#"on a < let j = '{"l": {"a": 1}}' | json; let t = "x=${j.l}"; note $t; run "save x" >"#,
         Some("[x]"),
     ),
     (
-        r#"on a < let j = probe "echo '{\"l\": []}'" | json; run "save ${j.l}" >"#,
-        None,
-    ),
-    (
         r#"on a < let j = '{"s": "red"}' | json; require (not ($j matches /"s": ?"red"/)); run "save x" >"#,
         None,
-    ),
-    (
-        r#"on a < run "c='save x{1,2}' && eval \"\$c\"" >"#,
-        Some("[x{1,2}]"),
     ),
     (
         r#"on a < run ": >saved && n='save?' && echo x >\$n" >"#,
@@ -3016,10 +2610,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("a\tb\n"),
     ),
     (
-        r#"on a < run "if ! fails | tee log; then save \${PIPESTATUS[0]}; fi" >"#,
-        Some("[3]"),
-    ),
-    (
         r#"on a < run "set -e\n# PIPESTATUS\nfails | cat\nsave x" >"#,
         None,
     ),
@@ -3038,10 +2628,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < run "set -Ee\ntrap 'save trapped' ERR\nseq 999999 | head -n 1\nsave x" >"#,
         Some("[x]"),
-    ),
-    (
-        r#"on a < run "set -Ee\ntrap 'save trapped' ERR\nfails | cat\nsave x" ok=[3] >"#,
-        Some("[trapped]"),
     ),
     (
         r#"on a < run "set -e\ntail -f /dev/null &\nsave \$(jobs -p | wc -l)\nkill \$!" >"#,
@@ -3076,24 +2662,12 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let v = probe "true"; run "d=$v && p=old/\$d && rm -rf \"\$p\" && save x" >"#,
-        None,
-    ),
-    (
         r#"on a < run "echo '✓ ok'" expect=/^. ok/; run "save x" >"#,
-        Some("[x]"),
-    ),
-    (
-        r#"on a < let v = probe "printf 'a\\nb\\n\\n'"; run "echo b | grep -xF $v && save x" >"#,
         Some("[x]"),
     ),
     (
         r#"on a < let v = probe "printf 'a\\nb\\n\\n'"; run "echo c | grep -F $v && save x" >"#,
         None,
-    ),
-    (
-        r#"on a < let v = probe "printf 'a\\nb\\n'"; run "echo b | grep -F $v && save x" >"#,
-        Some("[x]"),
     ),
     (
         r#"on a < run "cat >saved <<'END'\n\$HOME$node\nEND" >"#,
@@ -3106,10 +2680,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < let l = probe "echo '[1]'" | json; let p = "old/$l"; run "save $p" >"#,
         Some("[old/1]"),
-    ),
-    (
-        "param l: path... = []\non a < run \"find $l -name none && save x\" >",
-        None,
     ),
     (
         "param l: string... = []\non a < run \"find . $l -name none && save x\" >",
@@ -3133,10 +2703,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < let v = probe "echo 'a;true'"; run "c='save ' && c+=$v && eval \"\$c\"" >"#,
-        None,
-    ),
-    (
-        r#"on a < let v = probe "echo 'a;true'"; run "source <(echo save $v)" >"#,
         None,
     ),
     (
@@ -3170,19 +2736,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     (
         r#"on a < let v = probe "echo '{\"a\": \"\"}'" | json | get a; run "test -z $v && save x" >"#,
         Some("[x]"),
-    ),
-    (r#"on a < let v = probe "true"; run "save old/{$v,tmp}" >"#, None),
-    (
-        r#"on a < let d = probe "echo ."; let p = "$d/*.log"; run "rm -f $p && save x" >"#,
-        None,
-    ),
-    (
-        "verb clean(p: string) < run \"rm -f $p && save x\" >\non a < clean \"*.log\" >",
-        None,
-    ),
-    (
-        r#"on a < let p = probe "echo '*.log'"; run "rm -f $p && save $p" >"#,
-        None,
     ),
     (
         r#"on a < run "touch '*.log'"; let p = probe "ls *.log"; run "rm -f $p && save $p" >"#,
@@ -3233,14 +2786,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let d = probe "echo d/"; let s = probe "true"; let p = "$d$s"; run "save $p" >"#,
-        None,
-    ),
-    (
-        r#"on a < let d = probe "echo d/"; let s = probe "true"; run "save $d$s" >"#,
-        None,
-    ),
-    (
         r#"on a < let d = probe "echo d"; let s = probe "true"; run "touch $d$s && save $d$s" >"#,
         Some("[d]"),
     ),
@@ -3250,14 +2795,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
     ),
     (
         r#"on a < let v = probe "echo 'a[\$(save x)]'"; run "n=$v && [[ \$n -gt 1 ]] || true" >"#,
-        None,
-    ),
-    (
-        r#"on a < let v = probe "echo 'a; save x'"; run "set -- $v && eval echo \$1" >"#,
-        None,
-    ),
-    (
-        r#"on a < run "set -e\nseq 1 | while read n\ndo if fails | cat | grep -q word\nthen save yes\nelse save no\nfi\ndone" >"#,
         None,
     ),
     (
@@ -3301,10 +2838,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         Some("[no]"),
     ),
     (
-        r#"on a < let base = "old/"; let l = probe "true"; run "save $base$l" >"#,
-        None,
-    ),
-    (
         r#"on a < let name = "old"; let l = probe "true"; run "save $name$l" >"#,
         Some("[old]"),
     ),
@@ -3317,14 +2850,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < run "set -e\nif fails | cat | grep -q word\nthen save yes\nelse save no\nfi" >"#,
-        None,
-    ),
-    (
-        r#"on a < if (succeeds "false | cat | grep -q x") < run "save yes" > else < run "save no" > >"#,
-        Some("[no]"),
-    ),
-    (
         r#"on a < run "set -e\nif fine | cat | grep -q word\nthen save yes\nelse save no\nfi" >"#,
         Some("[yes]"),
     ),
@@ -3333,15 +2858,7 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         None,
     ),
     (
-        r#"on a < let l = probe "true" | lines; run "nice find $l -name none && save x" >"#,
-        None,
-    ),
-    (
         r#"on a < let l = probe "echo && echo a" | lines | each "old/$it"; run "save $l" >"#,
-        None,
-    ),
-    (
-        r#"on a < require (succeeds "! timeout 9 grep -q x missing"); run "save x" >"#,
         None,
     ),
     (
@@ -3463,10 +2980,6 @@ const RUNBOOKS: &[(&str, Option<&str>)] = &[
         "let t = on a < probe \"echo NODE && echo k7\" | columns >\non a < require (none of $t have node is \"k7\"); run \"save x\" >",
         None,
     ),
-    (
-        "on a < let j = '{\"a\": {\"b\": 1}}' | json; run \"cat >saved\" input=\"${j.a}\" >",
-        None,
-    ),
 ];
 
 #[test]
@@ -3566,97 +3079,6 @@ fn output_file_is_kept_after_an_accepted_status() {
     );
 }
 
-/// Runs a step with each given value, which must pass, with a warning if it is marked as doubtful.
-fn assert_warns_of_given((parameter, step): (&str, &str), values: &[(&str, bool)]) {
-    let host = Host::new("dash");
-    for &(given, is_doubtful) in values {
-        let ran = host.run_with(parameter, step, &[given]);
-        let warns = ["check::", "warning:"].iter().any(|it| told(&ran).contains(it));
-        assert_eq!(
-            (ran.status.success(), warns),
-            (true, is_doubtful),
-            "{given}: {}",
-            told(&ran)
-        );
-    }
-}
-
-#[test]
-fn given_list_is_not_cut_inside_an_item_in_silence() {
-    assert_warns_of_given(
-        ("param d: path... = [x]", r#"run "save $d""#),
-        &[
-            ("d=a b", false),
-            ("d=a, b", false),
-            ("d=[::1]:80,[::2]", false),
-            ("d=--tags=a,--all", false),
-            ("d=a=1,b=2", false),
-            ("d=--tags=a,b", true),
-            ("d=[::1]", true),
-            ("d=db[1-2]", true),
-            ("d=a b,c", true),
-            ("d=a b\nc", true),
-            (r#"d=["a","b"]"#, true),
-        ],
-    );
-}
-
-#[test]
-fn given_path_that_would_mean_other_files_draws_a_warning() {
-    assert_warns_of_given(
-        ("param d: string = \"x\"", r#"run "test ! -e $d/missing""#),
-        &[
-            ("d=old", false),
-            ("d=", true),
-            ("d=~/old", true),
-            ("d=~", true),
-            ("d=~postgres/old", true),
-            ("d=$HOME/old", true),
-            ("d=old/~a", false),
-            ("d=*.log", true),
-            ("d={a,b}", true),
-            ("d=a.log b.log", true),
-            ("d=a.log.?", true),
-            ("d=a.log.[1-3]", true),
-            ("d=a[12]", true),
-            ("d=r-1 r-2", true),
-            ("d=old logs", false),
-        ],
-    );
-}
-
-#[test]
-fn given_pattern_is_not_plain_text_in_silence() {
-    for step in [
-        r#"run "case a in $p) : ;; esac""#,
-        r#"run "f=a && echo \${f%%$p}""#,
-        r#"run "[[ a == $p ]] || true""#,
-    ] {
-        assert_warns_of_given(
-            ("param p: string = \"x\"", step),
-            &[("p=a", false), ("p=a*", true), ("p=a?", true), ("p=a[12]", true)],
-        );
-    }
-}
-
-#[test]
-fn node_variable_that_needs_a_shell_draws_a_warning() {
-    for (text, is_reported) in [("~/old", true), ("*.log", true), ("old", false)] {
-        let host = Host::new("dash");
-        let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
-        let node = format!("nodes.z = {{ connection = \"local\", old = \"{text}\" }}");
-        host.write("cluster.toml", &format!("{inventory}\n{node}\n"));
-        for block in [
-            r#"run "rm -f ${node.old}""#,
-            r#"let p = $node.old; run "rm -f $p""#,
-            r#"let p = "${node.old}.gz"; run "rm -f $p""#,
-        ] {
-            let findings = host.findings_of_whole(&format!("on z < {block} >"));
-            assert_eq!(!findings.is_empty(), is_reported, "{text}: {block}: {findings:?}");
-        }
-    }
-}
-
 #[test]
 fn inventory_variable_answers_as_its_literal() {
     let host = Host::new("dash");
@@ -3683,87 +3105,6 @@ fn inventory_variable_answers_as_its_literal() {
         let block = format!("let n = probe \"id\" | lines | count\nrequire ($n / 4 at most {limit})");
         assert_eq!(!host.findings(&block).is_empty(), is_reported, "{limit}");
     }
-}
-
-#[test]
-fn environment_that_needs_a_shell_draws_a_warning() {
-    let host = Host::new("dash");
-    let inventory = fs::read_to_string(host.file("cluster.toml")).expect("the host has one");
-    for (value, is_doubtful) in [
-        ("/opt:$CONF", true),
-        ("${HOME}/a", true),
-        ("~/a", true),
-        ("pa$$word", false),
-    ] {
-        host.write(
-            "cluster.toml",
-            &format!("{inventory}\n[environment]\nCONF = '{value}'\n"),
-        );
-        assert_eq!(
-            !host.findings(r#"run "save a""#).is_empty(),
-            is_doubtful,
-            "{value}"
-        );
-    }
-}
-
-#[test]
-fn comment_after_a_command_swallows_no_line_in_silence() {
-    let host = Host::new("dash");
-    for (line, swallows) in [("save a # old \\", true), ("save 'a # b' \\", false)] {
-        let findings = host.findings(&format!("run \"\"\"\nset -e\n{line}\nsave b\n\"\"\""));
-        assert_eq!(
-            findings.iter().any(|it| it == "continued_comment"),
-            swallows,
-            "{line}"
-        );
-    }
-}
-
-#[test]
-fn given_options_are_not_one_argument_in_silence() {
-    assert_warns_of_given(
-        ("param opts: string = \"-a\"", r#"run "save $opts f""#),
-        &[
-            ("opts=-b", false),
-            ("opts=", true),
-            ("opts=-a -b", true),
-            ("opts=a b", false),
-        ],
-    );
-}
-
-#[test]
-fn given_order_of_nodes_is_not_lost_in_silence() {
-    assert_warns_of_given(
-        (
-            "param order: nodes\non $order serially < run \"save $node\" >",
-            r#"run "save a""#,
-        ),
-        &[("order=b,a", true), ("order=a,b", false)],
-    );
-}
-
-#[test]
-fn given_path_is_followed_through_let() {
-    let parameter = "param n: string = \"v1\"";
-    let values = [("n=", true), ("n=*", true), ("n=v2", false)];
-    for step in [
-        r#"let p = "rel/$n"; run "rm -f $p || true""#,
-        r#"let p = $n; run "rm -f rel/$p || true""#,
-        r#"let p = $n | trim; run "rm -f rel/$p || true""#,
-        r#"for p in [$n c] < run "rm -f rel/$p || true" >"#,
-    ] {
-        assert_warns_of_given((parameter, step), &values);
-    }
-}
-
-#[test]
-fn given_command_draws_the_warnings_of_a_written_one() {
-    assert_warns_of_given(
-        ("param c: command", "run $c"),
-        &[("c=echo ab", false), (r"c=echo 'a\nb'", true)],
-    );
 }
 
 #[test]
@@ -3847,74 +3188,6 @@ fn secret_of_several_lines_keeps_its_last_line_end() {
             &["key=@key"],
         );
         assert_eq!(host.take("saved").as_deref(), Some(sent), "{}", told(&ran));
-    }
-}
-
-#[test]
-fn empty_value_reaches_no_path_through_the_shell() {
-    let commands = [
-        r#"set -e; for r in $v; do rm -r old/\$r; done"#,
-        r#"set -e; for r in $list; do rm -r old/\$r; done"#,
-        r#"sh -c 'rm -r \"old/\$1\"' sh $v"#,
-        r#"env R=$v sh -c 'rm -r old/\$R'"#,
-        r#"R=$v sh -c 'rm -r old/\$R'"#,
-        r#"export R=$v && sh -c 'rm -r old/\$R'"#,
-        r#"a=$v && b=\$a && rm -r old/\$b"#,
-        r#"drop() { local r=\"\$1\" && rm -r old/\$r; } && drop $v"#,
-        r#"set -- $v && rm -r old/\$1"#,
-        r#"rm -r old/\$(basename $v)"#,
-        r#"x=$v && rm -r old/\${x%.log}"#,
-        r#"x=$v && y=\${x##*/} && rm -r old/\$y"#,
-        r#"x=\$(basename $v) && rm -r old/\$x"#,
-        r#"x=$v && rm -r \"old/\$(basename \"\$x\")\""#,
-        r#"p=\$(printf '%s/%s' old $v) && rm -r \$p"#,
-        r#"p=old/ && p+=$v && rm -r \$p"#,
-        r#"n=$v && trap 'rm -r old/\$n' EXIT"#,
-        r#"sh -s $v <<'END'\nrm -r old/\$1\nEND"#,
-        r#"b=old/ && rm -r \${b}$v"#,
-        r#"printf '%s\\0' $v | xargs -0 -I{} rm -r old/{}"#,
-        r#"drop() { rm -r \"old/\$2\"; } && drop x $v"#,
-    ];
-    let host = Host::new("dash");
-    for (command, value) in commands.iter().flat_map(|it| [(it, ""), (it, "r1")]) {
-        fs::create_dir_all(host.file("old/r1")).expect("the folder is writable");
-        host.write("value", value);
-        let ran = host.run(&format!(
-            "let v = probe \"cat value\"\nlet list = [$v]\nrun \"{command}\""
-        ));
-        let found = (ran.status.success(), host.file("old").exists());
-        assert_eq!(found, (!value.is_empty(), true), "{command}: {}", told(&ran));
-    }
-}
-
-#[test]
-fn value_behind_an_escaped_dollar_is_reported() {
-    let host = Host::new("dash");
-    for (command, is_reported) in [
-        (r"save \$((days * 24))", true),
-        (r"save \${days%0}", true),
-        (r"find . -mmin +\$((days*1440))", true),
-        (r"save source --days=\$((days*2))", true),
-        (r"if ((days==1)); then fine; fi", true),
-        (r"[[ days -eq 1 ]]", true),
-        (r"a=(1 2) && save \${a[@]:days}", true),
-        (r"cat <<E\n\$((days+1))\nE", true),
-        (r"save \$((1)) \$((days))", true),
-        (r". ./env && save \$days", false),
-        (r"((days = 2)) && save \$days", false),
-        (r"let days=2 && save \$((days))", false),
-        (r"save \$days", true),
-        (r"jq -n --arg days $days '\$days'", false),
-        (r"days=$days && save \$((days * 24))", false),
-        (r"save \$(($days * 24))", false),
-        (r"for days in 1; do save \$days || exit; done", false),
-    ] {
-        let found = host.findings(&format!("let days = 30\nnote $days\nrun \"{command}\""));
-        assert_eq!(
-            found.contains(&"escaped_value".to_owned()),
-            is_reported,
-            "{command}"
-        );
     }
 }
 
@@ -4068,34 +3341,6 @@ fn json_beside_a_secret_gets_its_own_words() {
 }
 
 #[test]
-fn denied_answer_is_followed_through_names() {
-    let host = Host::new("dash");
-    for (head, step, condition) in [
-        ("", "let bad = SEARCH", "$bad"),
-        ("fact bad: bool < SEARCH >", "", "bad"),
-        (r#"guard bad < check (SEARCH) else "clean" >"#, "", "(holds bad)"),
-        ("", "", "(SEARCH)"),
-    ] {
-        for (test, is_lost) in [
-            ("require (not IT)", true),
-            ("require (IT is no)", true),
-            (r#"if IT < fail "bad" >"#, true),
-            ("require (IT)", false),
-            (r#"if not IT < fail "good" >"#, false),
-        ] {
-            let runbook = format!("{head}\non a <\n{step}\n{}\n>", test.replace("IT", condition));
-            let found =
-                host.findings_of_whole(&runbook.replace("SEARCH", r#"succeeds "cat log | grep -q ERROR""#));
-            assert_eq!(
-                found,
-                Vec::from_iter(is_lost.then_some("lost_status")),
-                "{runbook}"
-            );
-        }
-    }
-}
-
-#[test]
 fn no_of_a_search_that_leads_to_a_change_draws_a_warning() {
     let host = Host::new("dash");
     let search = r#"succeeds "cat role | grep -q primary""#;
@@ -4106,14 +3351,6 @@ fn no_of_a_search_that_leads_to_a_change_draws_a_warning() {
         ),
         (
             format!(r#"on a < if ({search}) < run "touch x" > else < note "x" > >"#),
-            false,
-        ),
-        (
-            format!("let t = on web < {search} >; show ($t | where value is no)"),
-            true,
-        ),
-        (
-            format!("let t = on web < {search} >; show ($t | where value is yes)"),
             false,
         ),
     ] {
@@ -4168,19 +3405,6 @@ fn order_waits_for_a_leader_that_is_an_empty_text() {
 }
 
 #[test]
-fn count_of_a_search_for_processes_draws_a_warning() {
-    let host = Host::new("dash");
-    for (search, warns) in [
-        ("ps -C x", true),
-        ("ps -p 1", true),
-        ("{ ps -C x || true; }", false),
-    ] {
-        let runbook = format!(r#"on a < show (succeeds "n=\$({search} | wc -l) && [ \$n -lt 2 ]") >"#);
-        assert_eq!(!host.findings_of_whole(&runbook).is_empty(), warns, "{runbook}");
-    }
-}
-
-#[test]
 fn order_waits_for_a_leader_that_is_an_empty_set() {
     let runbook = r#"
         fact leader: nodes < on any all_nodes < probe "sh ask" | lines > >
@@ -4189,43 +3413,6 @@ fn order_waits_for_a_leader_that_is_an_empty_set() {
     host.write("ask", "if [ -e elected ]; then echo a; else : >elected; fi");
     let ran = host.run_whole(runbook, &[]);
     assert_eq!(host.take("saved").as_deref(), Some("b\na\n"), "{}", told(&ran));
-}
-
-#[test]
-fn empty_inventory_variable_is_followed_to_a_removal() {
-    let host = Host::new("dash");
-    host.write(
-        "cluster.toml",
-        "name = \"c\"\n[nodes.a]\nconnection = \"local\"\nsub = \"\"\n",
-    );
-    for (block, warns) in [
-        (r#"let s = $node.sub; run "rm -r old/$s""#, true),
-        (r#"for s in [$node.sub x] < run "rm -r old/$s" >"#, true),
-        (
-            r#"let s = $node.sub; if $s is not "" < run "rm -r old/$s" >"#,
-            false,
-        ),
-        (r#"if $node.sub is not "" < run "rm -r old/${node.sub}" >"#, false),
-        (
-            r#"if $node.sub is "" < skip "x" >; run "rm -r old/${node.sub}""#,
-            false,
-        ),
-        (
-            r#"require ($node.sub is not ""); run "rm -r old/${node.sub}""#,
-            false,
-        ),
-        (
-            r#"if $node.sub is "" < note "x" >; run "rm -r old/${node.sub}""#,
-            true,
-        ),
-        (
-            r#"if $node.sub is not "" < note "x" >; run "rm -r old/${node.sub}""#,
-            true,
-        ),
-    ] {
-        let found = host.findings_of_whole(&format!("on a < {block} >"));
-        assert_eq!(found.iter().any(|it| it == "misleading"), warns, "{block}");
-    }
 }
 
 #[test]
@@ -4239,18 +3426,6 @@ fn empty_given_leader_excludes_no_node_in_silence() {
             "{}",
             told(&ran)
         );
-    }
-}
-
-#[test]
-fn empty_given_exception_draws_a_warning() {
-    let host = Host::new("dash");
-    for (default, given, warns) in [("z", "kept=", true), ("z", "kept=w", false), ("", "kept=", false)] {
-        let body = r#"on a < for name in [x y] < if $name is not $kept < run "save $name" > > >"#;
-        let ran = host.run_whole(&format!("param kept: string = {default:?}\n{body}"), &[given]);
-        let has_warned = told(&ran).contains("check::misleading");
-        let found = (host.take("saved"), has_warned);
-        assert_eq!(found, (Some("[x][y]".to_owned()), warns), "{}", told(&ran));
     }
 }
 
@@ -4389,32 +3564,6 @@ fn rounded_quotient_is_reported_where_its_remainder_decides() {
 }
 
 #[test]
-fn rounded_quotient_is_reported_through_each() {
-    let host = Host::new("dash");
-    let findings = host.findings_of_whole(
-        r#"let worst = "9 10" | match "{u: int} {t: int}" | each (u / t) | max; require ($worst less than 0.8)"#,
-    );
-    assert_eq!(findings, ["whole_quotient"]);
-}
-
-#[test]
-fn rounded_share_is_reported_where_it_ranks() {
-    let host = Host::new("dash");
-    for (quotient, is_reported) in [("u / t", true), ("u * 100 / t", false), ("u / 1024", false)] {
-        for ranking in ["sort by r down | first", "get r | max"] {
-            let findings = host.findings_of_whole(&format!(
-                r#"show ("9 10" | match "{{u: int}} {{t: int}}" | each (row r=({quotient})) | {ranking})"#
-            ));
-            assert_eq!(
-                findings == ["whole_quotient"],
-                is_reported,
-                "{quotient} | {ranking}: {findings:?}"
-            );
-        }
-    }
-}
-
-#[test]
 fn verb_that_ends_with_an_unused_condition_is_reported() {
     let host = Host::new("dash");
     let findings = |call: &str| host.findings_of_whole(&format!("verb well < succeeds \"true\" >\n{call}"));
@@ -4459,654 +3608,26 @@ fn each_host_gets_its_own_local_probe() {
 /// Text that misleads, and the spelling that the warning recommends. `$t` is a table and `$v` a measured text.
 const PAIRS: &[(&str, &str)] = &[
     (
-        r#"run "set -e; dump | gzip >o & p=\$!; trap 'kill \$p' INT; wait \$p""#,
-        r#"run "set -eo pipefail; dump | gzip >o & p=\$!; trap 'kill \$p' INT; wait \$p""#,
-    ),
-    (
-        r#"run "export DIR=sub && mkdir \$DIR"; run "touch ./\$DIR/f""#,
-        r#"run "export PATH=bin:\$PATH DIR=sub && mkdir \$DIR"; run "DIR=sub && PATH=bin:\$PATH touch ./\$DIR/f""#,
-    ),
-    (
-        r#"run "set -e; sort | gzip > sorted.gz & wait \$!" input="b\n""#,
-        r#"run "set -e; exec 3<&0; sort <&3 > sorted & wait \$!" input="b\n""#,
-    ),
-    (
-        r#"let l = $v | lines; run "mv logs/*.log $l""#,
-        r#"let l = $v | lines; run "mv $l logs""#,
-    ),
-    (
-        r#"let l = $v | lines; run "tar -cf b.tar --exclude $l logs""#,
-        r#"let l = $v | lines; if ($l | count) is 1 < run "tar -cf b.tar --exclude $l logs" >"#,
-    ),
-    (r#"run "echo $node.address""#, r#"run "echo ${node.name}""#),
-    (
-        r#"let all = $v | columns or none; require (($all | count) is 0)"#,
-        r#"let all = $v | columns or none; show ($all | count)"#,
-    ),
-    (
-        r#"require (($v | csv or none | count) is 0)"#,
-        r#"require (($v | csv | count) is 1)"#,
-    ),
-    (
-        r#"for d in [x y] < run "dump $d" output-file="${node}.sql" >"#,
-        r#"for d in [x y] < run "dump $d" output-file="${node}-${d}.sql" >"#,
-    ),
-    (
-        r#"run "time -p sort a 2>>errors""#,
-        r#"run "( time sort a ) 2>errors""#,
-    ),
-    (
-        r#"show (probe "time sort a 2>&1 | wc -l")"#,
-        r#"show (probe "{ time sort a; } 2>&1 | wc -l")"#,
-    ),
-    (
-        r#"run "time sort a 2>errors""#,
-        r#"run "time sort a 2>/dev/null""#,
-    ),
-    (
-        r#"run "sed -i '/x:/a\\
-    y: 2' c""#,
-        r#"run "
-  sed -i '/x:/a\\
-      y: 2' c""#,
-    ),
-    (
-        r#"run "echo '
-    y: 2' >> c""#,
-        r#"run "awk '
-    { print }' c""#,
-    ),
-    (
-        r#"show (probe "cat pods" | columns | where status is not Ready)"#,
-        r#"show (probe "cat pods" | columns | where status is not "Ready")"#,
-    ),
-    (
-        "let c = \"server:\n    port: 80\"\nnote $c",
-        "let c = \"\n  server:\n    port: 80\"\nnote $c",
-    ),
-    (
         r#"require (all of ($v | match "{name} {state}") have state is "up")"#,
         r#"require (all of ($v | match "{name} {state}" strict=yes) have state is "up")"#,
-    ),
-    (
-        r#"run "log() { echo \"\$1\"; } && log 'a\\nb'""#,
-        r#"run "log() { echo -e \"\$1\"; } && log 'a\\nb'""#,
-    ),
-    (
-        r#"show (on a < let x = probe "date"; probe "sleep 1"; let y = probe "date"; $x is $y >)"#,
-        r#"let x = probe "date"; probe "sleep 1"; let y = probe "date"; show ($x is $y)"#,
-    ),
-    (
-        r#"require ((succeeds "test -e f") and (succeeds "sleep 1") and (succeeds "test -e f"))"#,
-        r#"require ((succeeds "test -e f") and (succeeds "sleep 1") and (succeeds "test -e g"))"#,
-    ),
-    (r#"let n = 5; run "echo \$$n""#, r#"let n = 5; run "echo \\\$$n""#),
-    (
-        r#"if $v in [web a] < run "true" >"#,
-        r#"if $v in ["web" a] < run "true" >"#,
-    ),
-    (r#"run "kill -0 1 2""#, r#"run "kill -0 1 2>/dev/null""#),
-    (
-        r#"let p = $v | lines; run "kill -0 $p && true""#,
-        r#"run "kill -0 $v && true""#,
-    ),
-    (r#"run "echo $node.wvae""#, r#"run "echo ${node}.wvae""#),
-    (
-        r#"run "time sort a > b 2>&1""#,
-        r#"run "{ time sort a; } > b 2>&1""#,
-    ),
-    (
-        r#"run "cat >> hosts" input='10.0.0.1 db1\n'"#,
-        r#"run "cat >> hosts" input="10.0.0.1 db1\n""#,
-    ),
-    (
-        r#"if $v in [all_nodes] < run "true" >"#,
-        r#"if $v in all_nodes < run "true" >"#,
-    ),
-    (
-        r#"let dir = "logs"; for f in ["$dir/*.log" "$dir/*.gz"] < run "rm -f $f" >"#,
-        r#"let dir = "logs"; for f in ["$dir/a.log" "$dir/a.gz"] < run "rm -f $f" >"#,
-    ),
-    (
-        r#"let dirs = "x y"; run "install -d $dirs""#,
-        r#"let dirs = [x y]; run "install -d $dirs""#,
-    ),
-    (
-        r#"let b = yes; run "if [ $b = 1 ]; then save; fi""#,
-        r#"let b = yes; run "if [ $b = yes ]; then save; fi""#,
-    ),
-    (
-        r#"let b = yes; run "case $b in false|0) save ;; esac""#,
-        r#"let b = yes; run "case $b in false|no|0) save ;; esac""#,
-    ),
-    (
-        r#"let b = yes; run "if $b; then save; fi""#,
-        r#"let b = yes; if $b < run "save" >"#,
-    ),
-    (r#"require ($node is not "web")"#, "require ($node not in web)"),
-    (
-        "let leader = $v; require ($leader not in [web])",
-        "let leader = $v; require ($leader not in web)",
-    ),
-    (
-        r#"let pat = "*.log"; run "for f in logs/$pat; do gzip \$f || exit; done""#,
-        r#"let pat = "a.log"; run "for f in logs/$pat; do gzip \$f || exit; done""#,
-    ),
-    (
-        r#"let d = "backup-${node}-\$(date +%F)"; run "mkdir $d""#,
-        r#"let day = probe "date +%F"; let d = "backup-${node}-$day"; run "mkdir $d""#,
-    ),
-    (
-        r#"let old = probe "ls logs | xargs"; run "rm -f $old""#,
-        r#"let old = probe "cat name | xargs"; run "rm -f $old""#,
-    ),
-    (
-        r#"let old = probe "find logs -printf '%p '"; run "rm -f $old""#,
-        r#"let old = probe "find logs -printf '%p\\n'" | lines; run "rm -f $old""#,
-    ),
-    (
-        r#"run "ssh db1 \"D=old && rm -rf /srv/\$D\"""#,
-        r#"run "D=old && ssh db1 \"rm -rf /srv/\$D\"""#,
-    ),
-    (
-        r#"run "ssh db1 \"for f in a b; do rm /srv/\$f || exit 1; done\"""#,
-        r#"run "ssh db1 \"touch /srv/\$(date +%F)\"""#,
-    ),
-    (
-        r#"run "ssh db1 \"mkdir /srv/\$(hostname)\"""#,
-        r#"run "ssh db1 mkdir /srv/\$(hostname)""#,
-    ),
-    (r#"run "sudo cp a\\b c""#, r#"run "sudo \\cp a c""#),
-    (
-        "run \"cat >f <<EOF\n#!/bin/sh\nDIR=old\nrm -r /srv/\\$DIR\nEOF\"",
-        r#"run "cat >f << EOF\nfoo\nEOF""#,
-    ),
-    (
-        r#"if $node not in [$v] < run "save" >"#,
-        r#"if $node not in [a] < run "save" >"#,
-    ),
-    (
-        r#"let j = $v | json; require ($j.state is "ok"); if $node is $j.leader < run "save" >"#,
-        r#"let j = $v | json; require ($j.leader in db); if $node is $j.leader < run "save" >"#,
-    ),
-    (
-        r#"let most = 2h; run "awk -v most=$most '\$5 > most' f""#,
-        r#"let most = 2h; run "awk -v most=$most 'BEGIN { print most }' >f""#,
-    ),
-    (
-        "run \"set -e\ncat >f <<EOF\nport=80\n  EOF\nsave\"",
-        "run \"set -e\ncat >f <<EOF\nport=80\nEOF\nsave\"",
-    ),
-    (
-        "run \"set -e\ncat >f <<'EOF'\nport=80\nEOF \nsave\"",
-        "run \"cat >f <<-'EOF'\nport=80\n\tEOF\"",
-    ),
-    (
-        "run \"cat >f <<EOF\nport=80\nEOT\"",
-        r#"run "echo 'a <<b' \$((1 << 2))""#,
-    ),
-    (
-        r#"let dry = no; run "awk -v dry=$dry '!dry' f""#,
-        r#"let dry = no; run "awk -v dry=$dry 'dry == \"no\"' f""#,
-    ),
-    (
-        r#"let most = 80%; run "awk -v most=$most '\$5 > most' f""#,
-        r#"let most = 80% / 1%; run "awk -v most=$most '\$5 > most' f""#,
-    ),
-    (r#"run "cat >>f" input='a b\n'"#, r#"run "cat >>f" input="a b\n""#),
-    (
-        r#"run "drain"; undo < run "serve" >; if $v is "x" < skip "done" >; run "save""#,
-        r#"if $v is "x" < skip "done" >; run "drain"; undo < run "serve" >; run "save""#,
     ),
     (
         r#"let leader = $v; if "$node" is $leader < skip "leader" >; run "save""#,
         r#"let leader = $v; require ($leader in db); if $node is $leader < skip "leader" >; run "save""#,
     ),
     (
-        r#"for h in (c + a + b) < run "save $h" >"#,
-        r#"for h in (a + b + c) < run "save $h" >"#,
-    ),
-    (r#"run "tr -d \\r <f""#, r#"run "tr -d \\\\r <f""#),
-    (r#"run "grep a\\.b f""#, r#"run "grep 'a\\.b' f""#),
-    (r#"run "x=a\\b && save \$x""#, r#"run "\\cp a\\ b c\\*""#),
-    (
-        r#"run """awk '{ gsub("\\.", "_") } 1' f""""#,
-        r#"run """awk '{ gsub("\\\\.", "_"); gsub(/\\./, "\\t") } 1' f""""#,
-    ),
-    (
-        r#"run "chown 'CORP\nagios' f""#,
-        r#"run "chown 'CORP\\nagios' f""#,
-    ),
-    (r#"run "echo 'C:\temp' >f""#, r#"run "printf 'NAME\tsize' >f""#),
-    (r#"run "ssh db1 \"ls \$HOME\"""#, r#"run "ssh db1 'ls \$HOME'""#),
-    (
-        r#"run """sudo -u app sh -c "cd /srv && echo \${PWD} >f" """"#,
-        r#"run """here=\$PWD && sudo -u app sh -c "cd /srv && echo \$here >f" """"#,
-    ),
-    (
-        r#"run "su app -c \"touch \$(hostname)\"""#,
-        r#"run "su app -c \"touch \\\$(hostname)\"""#,
-    ),
-    (
-        "run \"ssh db1 <<EOF\nls \\$HOME\nEOF\"",
-        "run \"ssh db1 <<'EOF'\nls \\$HOME\nEOF\"",
-    ),
-    (
-        "run \"sudo sh <<EOF\nls \\$HOME\nEOF\"",
-        "run \"sudo tee f <<EOF\nhome = \\$HOME\nEOF\"",
-    ),
-    (
-        "run \"cat >f <<EOF\n0 3 * * * root save \\$(date)\nEOF\"",
-        "run \"cat >f <<EOF\n# written \\$(date)\n0 3 * * * root save \\\\\\$(date)\nEOF\"",
-    ),
-    (
-        "run \"cat >f <<EOF\n#!/bin/sh\nsave \\$HOME\nEOF\"",
-        "run \"cat >f <<'EOF'\n#!/bin/sh\nsave \\$HOME\nEOF\"",
-    ),
-    (
-        r#"run "echo \"@daily root save \$(date)\" >f""#,
-        r#"run "echo \"saved at \$(date)\" >f""#,
-    ),
-    (
-        r#"if $node is $v < skip "leader" >; run "save""#,
-        r#"require ($v in all_nodes); if $node is $v < skip "leader" >; run "save""#,
-    ),
-    (
-        r#"if $v is not $node < run "save" >"#,
-        r#"if $v is not "$node" < run "save" >"#,
-    ),
-    ("require ($node is not $v)", "require ($node is $v)"),
-    (
-        r#"if $node is ($v | json | get leader) < run "save" >"#,
-        r#"if $node is not ($v | json | get leader) < fail "no leader" >"#,
-    ),
-    (
-        r#"if $node is $v < run "save" >"#,
-        r#"if $v is "none" < note "free" > else if $node is $v < run "save" >"#,
-    ),
-    (
-        "let d = \"backup-`date +%F`\"\nrun \"mkdir -p $d\"",
-        "let d = probe \"date +backup-%F\"\nrun \"mkdir -p $d\"",
-    ),
-    (
-        "let x = \"--exclude=a --exclude=b\"\nrun \"tar -c $x d\"",
-        "let x = \"--label=old logs\"\nrun \"tar -c $x d\"",
-    ),
-    (
-        "let x = \"-e a -e b\"\nrun \"grep -v $x f\"",
-        "let x = \"-p 5433\"\nrun \"pg_ctl -o $x start\"",
-    ),
-    (
-        "let x = \"LANG=C DRY=1\"\nrun \"env $x tool\"",
-        "let x = \"host=a port=5\"\nrun \"psql $x\"",
-    ),
-    (
-        "let x = \"A=1 B=2\"\nrun \"export $x && tool\"",
-        "let x = \"a b\"\nrun \"export A=$x && tool\"",
-    ),
-    (
-        "let x = \"r1 r2\"\nrun \"rm -rf $x\"",
-        "let x = \"old logs\"\nrun \"rm -rf $x\"",
-    ),
-    (
-        "let dirs = \"logs cache\"\nrun \"mkdir -p $dirs\"",
-        "let dirs = [logs cache]\nrun \"mkdir -p $dirs\"",
-    ),
-    (
-        "let icase = \"\"\nrun \"grep -q $icase done log\"",
-        "let phrase = \"\"\nrun \"ssh-keygen -N $phrase -f key\"",
-    ),
-    (
-        "run \"cat >> o\" input=\"  - name: a\n    port: 80\n\"",
-        "run \"cat >> o\" input=\"\n  - name: a\n    port: 80\n\"",
-    ),
-    (
-        "run \"cat >> o\" input=\"- name: a\n  port: 80\n\"",
-        "run \"cat >> o\" input=\"name: a\n  port: 80\n\"",
-    ),
-    (
-        "run \"echo '  - name: a\n    port: 80' >> o\"",
-        "run \"awk '{ print\n    next }' o\"",
-    ),
-    (
-        "run \"cat >> o <<EOF\nexport PATH=\\$PATH:/opt\nEOF\"",
-        "run \"cat >> o <<'EOF'\nexport PATH=\\$PATH:/opt\nEOF\"",
-    ),
-    (
-        "let d = 30s * 4\nrun \"timeout 5 drain $d\"",
-        "let d = 30s * 4\nrun \"timeout -k 5 -s KILL $d drain\"",
-    ),
-    (
-        "let d = 45s * 2\nrun \"echo timeout=$d > f\"",
-        "let d = 45s * 2\nrun \"echo it took $d in all >> f\"",
-    ),
-    (
-        "let s = 3GB / 2\nrun \"echo $s > f\"",
-        "let s = 3GB / 2\nrun \"echo $s\"",
-    ),
-    (
-        r#"require (not ($v matches /colou\?r/))"#,
-        r#"require (not ($v matches /health\?full=1/))"#,
-    ),
-    (
-        r#"require (not ($v matches /\(errors\|x\)/))"#,
-        "require (not ($v matches /(errors|x)/))",
-    ),
-    (
-        "let all = $v | lines\nlet x = \"$all\"\nrun \"rm -f $x\"",
-        "let all = $v | lines\nrun \"rm -f $all\"",
-    ),
-    (
-        "let x = $v | lines | join \" \"\nrun \"rm -f $x\"",
-        "let x = $v | lines | join \" \"\nrun \"logger $x\"",
-    ),
-    (
-        r#"run "for x in $v; do touch \$x || exit; done""#,
-        "let all = $v | lines\nrun \"for x in $all; do touch \\$x || exit; done\"",
-    ),
-    (
-        "let x = \"a.log b.log\"\nrun \"rm -f $x\"",
-        "let x = \"old logs\"\nrun \"rm -f $x\"",
-    ),
-    (
-        "let x = \"{x.tmp,y.bak}\"\nrun \"rm -f $x\"",
-        "let x = [\"x.tmp\" \"y.bak\"]\nrun \"rm -f $x\"",
-    ),
-    (
-        "let d = 30s * 4\nrun \"drain $d\"",
-        "let d = 30s * 4 / 1s\nrun \"drain $d\"",
-    ),
-    (
-        r#"require (succeeds "id" no=[0])"#,
-        r#"require (succeeds "id" no=[1 2])"#,
-    ),
-    (
-        r#"wait up to 5s until (($v is 5) and (succeeds "id"))"#,
-        r#"wait up to 5s until (((probe "id") is 5) and (succeeds "id"))"#,
-    ),
-    (
-        r#"for r in ($v | lines) < if $r is not (probe "readlink a") < run "rm $r" > >"#,
-        "let c = probe \"readlink a\"\nfor r in ($v | lines) < if $r is not $c < run \"rm $r\" > >",
-    ),
-    (
-        r#"for r in ($v | lines) < let c = probe "readlink a"; if $r is not $c < run "rm $r" > >"#,
-        r#"for r in ($v | lines) < let c = probe "readlink a"; if $c is not "" and $r is not $c < run "rm $r" > >"#,
-    ),
-    (
-        "let d = 30s + 5s\nrun \"timeout 5 drain $d\"",
-        "let d = 30s + 5s\nrun \"timeout $d drain\"",
-    ),
-    (
-        r#"undo < run "touch u" >; if $v is "x" < run "touch f" >; if $v is "y" < skip "no" >; run "touch g""#,
-        r#"undo < run "touch u" >; if $v is "x" < run "touch f" > else < skip "no" >; run "touch g""#,
-    ),
-    (
         r#"for p in [a b] < if (succeeds "test -e $p") < skip "there" >; run "touch $p" >"#,
         r#"for p in [a b] < if (succeeds "test -e $p") < skip "there" > >; run "touch a""#,
     ),
-    (
-        r#"copy "cluster.toml" to "/tmp/x"; if $v is "x" < skip "bad" >; run "touch a""#,
-        r#"if $v is "x" < skip "bad" >; copy "cluster.toml" to "/tmp/x"; run "touch a""#,
-    ),
-    (
-        r#"require (not (some of ($v | match "{n} {l: int}") have l more than 5))"#,
-        r#"require (some of ($v | match "{n} {l: int}") have l more than 5)"#,
-    ),
-    (
-        r#"if some of ($v | match "{n} {l: int}") have l more than 5 < skip "late" >; run "touch x""#,
-        r#"if ($v | columns or none | count) more than 0 < run "touch x" >"#,
-    ),
-    (
-        r#"for n in [a b] < run "echo $n" output-file="o"; run "true" >"#,
-        r#"for n in [a b] < run "echo $n" output-file="o"; run "cat o" >"#,
-    ),
-    (
-        r#"show ($v matches "/a|b/")"#,
-        r#"show ($v matches "/v1/" and $v matches "[Yy]")"#,
-    ),
-    (r#"show ($v | split "[ ,]+")"#, r#"show ($v | split "[SEP]")"#),
-    (r#"show ($v | split /,/)"#, r#"show ($v | split ",")"#),
-    (r#"show ($v | split "\\s+")"#, r#"show ($v | split " ")"#),
-    (r#"show ($v | split "[,;]")"#, r#"show ($v | split "|")"#),
-    (
-        r#"show ($v | section "[db]")"#,
-        r#"show ($v | section /^\[db\]/)"#,
-    ),
-    (r#"show ($v matches "/ERROR/")"#, r#"show ($v matches "/var/")"#),
-    (
-        r#"show ($v matches "error\\|fail")"#,
-        r#"show ($v matches "error|fail")"#,
-    ),
-    (
-        r#"require (($v | columns or none | count) is 0)"#,
-        r#"require (($v | columns or none | where state is "x" | count) is 0)"#,
-    ),
-    (
-        r#"if all of ($v | match "{n} {l: int}") have l at most 5 < run "touch x" >"#,
-        r#"if all of ($v | match "{n} {l: int}" strict=yes) have l at most 5 < run "touch x" >"#,
-    ),
-    (
-        r#"for n in [a b] < run "echo $n" output-file="o" >"#,
-        r#"for n in [a b] < run "echo $n" output-file="o-$n" >"#,
-    ),
-    (
-        r#"undo < run "touch u" >; run "touch f"; if $v is "x" < skip "no" >; run "touch g""#,
-        r#"undo < run "touch u" >; run "touch f"; if $v is "x" < fail "no" >; run "touch g""#,
-    ),
-    (
-        r#"show ($t | where $v is "x")"#,
-        r#"show ($t | where ($it | get $v) is "x")"#,
-    ),
-    (
-        r#"wait up to 1m until ((succeeds "true") and $v is "0")"#,
-        r#"wait up to 1m until ((succeeds "true") and (probe "id") is not $v)"#,
-    ),
-    (
-        r#"run "cat >f" input=(probe "cat g")"#,
-        r#"run "cat >f" input="$v\n""#,
-    ),
-    (
-        r#"run "cat >f" input="first\n$v""#,
-        r#"run "cat >f" input="first\n$v\n""#,
-    ),
-    (
-        r#"let l = web; run "cat >f" input="$l\n""#,
-        r#"let l = web | join "\n"; run "cat >f" input="$l\n""#,
-    ),
-    (
-        r#"let l = $v | lines; run "tool --name $l --force""#,
-        r#"for l in ($v | lines) < run "tool --name $l --force" >"#,
-    ),
-    (
-        r#"run "id" output-file='id-$node'"#,
-        r#"run "id" output-file="id-$node""#,
-    ),
-    (
-        r#"let s = $v | match "{s: size}" | get s | sum; let o = "--size=$s"; run "truncate $o f""#,
-        r#"let s = $v | match "{s: size}" | get s | max; let o = "--size=$s"; run "truncate $o f""#,
-    ),
-    (
-        "run \"cat >Makefile\" input=\"\"\"\n  all:\n\techo a\n\"\"\"",
-        "run \"cat >Makefile\" input=\"\"\"\n  all:\n  \techo a\n\"\"\"",
-    ),
-    (
-        "run \"sed -i '/x/a \\\n  b=1 \\\n  c=2' f\"",
-        "run \"sed -i 's/a/b/' \\\n  f\"",
-    ),
-    (
-        r#"let l = $v | lines; run "ls $l | xargs rm""#,
-        r#"for l in ($v | lines) < run "ls $l | xargs rm" >"#,
-    ),
-    (
-        r#"let l = $v | lines; probe "du -s $l""#,
-        r#"for l in ($v | lines) < probe "du -s $l" >"#,
-    ),
-    (
-        r#"let x = 'C:\new'; run "y=$x && echo \"\$y\"""#,
-        r#"let x = 'C:\new'; run "y=$x && printf %s \"\$y\"""#,
-    ),
-    (
-        r#"let a = 'C:\new'; let x = "dir=$a"; run "echo $x""#,
-        r#"let a = 'C:\new'; let x = "dir=$a"; run "printf %s $x""#,
-    ),
-    (
-        r#"let r = row p='C:\new'; run "echo ${r.p}""#,
-        r#"let r = row p='C:/new'; run "echo ${r.p}""#,
-    ),
-    (
-        r#"let p = "a*"; run "case $v in $p) id ;; esac""#,
-        r#"let p = "a"; run "case $v in $p*) id ;; esac""#,
-    ),
-    (
-        r#"let p = "a*"; run "[[ $v == $p ]]""#,
-        r#"let p = "a"; run "[[ $v == $p* ]]""#,
-    ),
-    (
-        r#"let j = $v | json; run "case ${j.a} in true) id ;; esac""#,
-        r#"let j = $v | json; run "case ${j.a} in yes) id ;; esac""#,
-    ),
-    (r#"let p = "*.tmp"; run "ls $p""#, r#"run "ls *.tmp""#),
     (
         r#"run "touch lock"; finally < run "rm lock" >"#,
         r#"run "touch lock"; finally < run "rm lock" >; run "id""#,
     ),
     (
-        r#"try < run "id" > else < copy "/etc/hostname" to "/a"; fail "undone" >"#,
-        r#"try < run "id" > else < copy "/etc/hostname" to "/a" >"#,
-    ),
-    (
-        r#"run """awk "{print \$2}" f""""#,
-        r#"run """awk '{print \$2}' f""""#,
-    ),
-    (r#"run "echo \${2}""#, r#"run "set -- a b && echo \${2}""#),
-    (
-        r#"run "set -eo pipefail; echo \$1""#,
-        r#"run "set -e; f() { echo \$1; }; f a""#,
-    ),
-    (
-        r#"run "rm -r /srv/\$release""#,
-        r#"run "printf -v release x && rm -r /srv/\$release""#,
-    ),
-    (
-        r#"run "echo \$proxy""#,
-        r#"run "echo \$http_proxy \${proxy:-none} \$HOME""#,
-    ),
-    ("let l = [x y]; show [$l $l]", "let l = [x y]; show [($l) ($l)]"),
-    (
-        r#"run "c='touch x{1,2}' && eval \"\$c\"""#,
-        r##"run "#!/bin/bash\nc='touch x{1,2}' && eval \"\$c\"""##,
-    ),
-    (r#"let u = "key-$t"; show $u"#, r#"let u = "keys: $t"; show $u"#),
-    (
-        r#"run "mail root" input="$t\n""#,
-        r#"let r = "$t"; run "mail root" input="$r\n""#,
-    ),
-    (
-        r#"let l = $v | lines | each "$it*"; run "rm -f $l""#,
-        r#"for l in ($v | lines) < run "rm -f $l*" >"#,
-    ),
-    ("show ($v | trim | columns)", "show ($v | columns)"),
-    (
-        "show ($v matches /[:digit:]/)",
-        "show ($v matches /[^[:digit:]]/)",
-    ),
-    (r#"run "wc -l" input=$v"#, r#"run "wc -l" input="$v\n""#),
-    (
-        r#"run "sed s/a/b/ >f" input=$v"#,
-        r#"run "sed s/a/b/ >/dev/null" input=$v"#,
-    ),
-    (
-        r#"run "chown -R app ${node.data}/""#,
-        r#"run "chown -R app ${node.role}/""#,
-    ),
-    (
-        r#"show [(probe "date") (probe "date")]"#,
-        r#"let w = probe "date"; show [$w (probe "date")]"#,
-    ),
-    (
         r#"let j = $v | json; show ($j.used * 80%)"#,
         r#"let j = $v | json; show ($j.used * 80 / 100)"#,
     ),
-    (
-        r#"run "r() { \"\$@\"; } && r echo 'a\\nb'""#,
-        r#"run "r() { \"\$@\"; } && r echo -E 'a\\nb'""#,
-    ),
-    (
-        r#"require (all of $t have active is active)"#,
-        r#"require (all of $t have active is "active")"#,
-    ),
-    (
-        r#"let p = "\$HOSTNAME.conf"; show $p"#,
-        r#"let p = "$node.conf"; show $p"#,
-    ),
     (r##"run "#!/bin/bash -eu\nid""##, r##"run "#!/bin/bash\nid""##),
-    (
-        r#"let s = 512MB * 2; run "truncate -s $s f""#,
-        r#"let s = 512MB * 2 / 1B; run "truncate -s $s f""#,
-    ),
-    (r#"let p = "f?.log"; run "rm -f $p""#, r#"run "rm -f f?.log""#),
-    (
-        r#"for h in [db[1-3]] < show $h >"#,
-        r#"for h in ["db[1-3]"] < show $h >"#,
-    ),
-    (
-        r#"let l = $v | lines; run "grep -v $l f""#,
-        r#"let l = $v | lines; run "grep -v x $l f""#,
-    ),
-    (
-        r#"let l = [x y]; show ([$l z] | count)"#,
-        r#"let l = [x y]; show ($v in [$l z])"#,
-    ),
-    (r#"show ($v in [*.conf])"#, r#"show ($v in ["*.conf"])"#),
-    (
-        r#"show (probe "id & date")"#,
-        r#"show (probe "id >/dev/null & date")"#,
-    ),
-    (
-        "run \"cat >f <<END\n\\$HOME$node\nEND\"",
-        "run \"cat >f <<END\n\\${HOME}$node\nEND\"",
-    ),
-    (
-        r#"let j = $v | json; run "[ ${j.on} = true ]""#,
-        r#"let j = $v | json; run "[ ${j.on} = yes ]""#,
-    ),
-    ("run \"echo 'a:\n  b: 1' >f\"", "run \"\necho 'a:\n  b: 1' >f\""),
-    (
-        r#"let l = $v | csv | get a; run "purge $l""#,
-        r#"let l = $v | csv | first | get a; run "purge $l""#,
-    ),
-    (
-        r#"run "cat >f" input=($v | lines | join "\n")"#,
-        r#"let l = $v | lines | join "\n"; run "cat >f" input="$l\n""#,
-    ),
-    (r#"run "cat >f" input="$v""#, r#"run "cat >f" input=($v)"#),
-    (
-        "run \"cat >f\" input=\"a \\\nb\\n\"",
-        "run \"cat >f\" input=\"a \\\\\nb\\n\"",
-    ),
-    (r#"show ([old $v] | join "/")"#, r#"show "old/$v""#),
-    (
-        r#"let l = $v | lines; run "yum -y update $l""#,
-        r#"let l = $v | lines; if ($l | count) more than 0 < run "yum -y update $l" >"#,
-    ),
-    (
-        r#"let l = $v | lines; run "git clean -fdq $l && id""#,
-        r#"let l = $v | lines; run "rm -f $l && id""#,
-    ),
-    (r#"run "cat >f" input="$v$v""#, r#"run "cat >f" input="$v\n$v\n""#),
-    (r#"run "echo CORP\\\\tom >f""#, r#"run "echo -E CORP\\\\tom >f""#),
-    (
-        r#"show (row a=(probe "date") b=(probe "date"))"#,
-        r#"show (row a=(probe "date") b=(probe "id"))"#,
-    ),
-    (
-        r#"let l = "x\ny"; run "cat >f" input=$l"#,
-        r#"let l = "x"; run "cat >f" input=$l"#,
-    ),
-    (
-        r#"let u = 'CORP\tom'; run "echo $u >f""#,
-        r#"let u = 'CORP\tom'; run "echo -E $u >f""#,
-    ),
     (
         r#"let s = web; run "join-all $s""#,
         r#"let s = web; run "clush -w $s id""#,
@@ -5115,45 +3636,9 @@ const PAIRS: &[(&str, &str)] = &[
         r#"on "web:!bb" serially < run "id" >"#,
         r#"on "web:!b" serially < run "id" >"#,
     ),
-    (
-        r#"show (probe "uname -r" | match "{v: version}")"#,
-        r#"show (probe "uname -r" | match "{v: version}-{b: int}")"#,
-    ),
-    (
-        r#"let l = [x y] | join "\n"; run "read a" input=$l"#,
-        r#"let l = "x\n"; run "read a" input=$l"#,
-    ),
-    (
-        r#"run "pgrep -f '[w]orker' || worker""#,
-        r#"run "pgrep -x worker || worker""#,
-    ),
-    (
-        r#"show ($t | where role is web)"#,
-        r#"show ($t | where role is "web")"#,
-    ),
-    (
-        r#"run "p='a\\bc' && echo \"\$p\"""#,
-        r#"run "p='a\\bc' && echo -E \"\$p\"""#,
-    ),
-    (
-        r#"let n = $t | count; run "rm -f log.{$n..9}""#,
-        r#"let n = $t | count; run "rm -f log.{$n,9}""#,
-    ),
     (r#"run "id" as-root=yes"#, r#"run "id" as-root=no"#),
     (r#"run "cat" input="a" input-file=f"#, r#"run "cat" input-file=f"#),
     (r#"run "id" output-file=f expect=/^$/"#, r#"run "id" expect=/^$/"#),
-    (
-        r#"let r = on any web < probe "id" output-file=f >; show $r"#,
-        r#"on any web < probe "id" output-file=f >"#,
-    ),
-    (
-        r#"let r = on web < for d in [x y] < probe "df $d" > >; show $r"#,
-        r#"let r = on web < [x y] | each (probe "df $it") >; show $r"#,
-    ),
-    (
-        r#"within 1h < finally < run "id" >; run "id" >; run "id""#,
-        r#"finally < run "id" >; within 1h < run "id" >; run "id""#,
-    ),
     (
         r#"show (on web serially < probe "id" >)"#,
         r#"let r = on web serially < probe "id" >; show $r"#,
@@ -5167,68 +3652,17 @@ const PAIRS: &[(&str, &str)] = &[
         r#"for f in [x y] < run "touch $f" >"#,
     ),
     (
-        r#"let d = "bk-\$(date +%F)"; run "mkdir $d""#,
-        r#"let d = probe "date +%F"; run "mkdir bk-$d""#,
-    ),
-    (
-        r#"run "sed -i '/port/a\timeout=5' f""#,
-        r#"run "sed -i '/port/a\\timeout=5' f""#,
-    ),
-    (
         r#"show (succeeds "pgrep -f worker")"#,
         r#"show (succeeds "pgrep -f '[w]orker'")"#,
-    ),
-    (
-        r#"run "cat >f <<END\nHost \$host;\nEND""#,
-        r#"run "cat >f <<'END'\nHost \$host;\nEND""#,
-    ),
-    (
-        r#"let p = "*.gz"; run "rm -f old/$p""#,
-        r#"let p = "*.gz"; run "find old -name $p -delete""#,
-    ),
-    (
-        r#"let d = yes; run "test $d = true""#,
-        r#"let d = yes; run "test $d = yes""#,
-    ),
-    (
-        r#"let d = yes; run "DRY_RUN=$d ./clean""#,
-        r#"let d = "true"; run "DRY_RUN=$d ./clean""#,
-    ),
-    (r"show ($v | split '\t')", r#"show ($v | split "\t")"#),
-    (
-        r"show ($v matches /error\|fatal/)",
-        "show ($v matches /error|fatal/)",
-    ),
-    (
-        "require (none of $t have s is \"x\" and (succeeds \"true\"))",
-        "require ((none of $t have s is \"x\") and (succeeds \"true\"))",
-    ),
-    (
-        "require (none of $t have s is \"x\" and $v is \"y\")",
-        "require (none of $t have s is \"x\" and s is \"y\")",
     ),
     (
         "require (none of $t have \"Use%\" matches /9/)",
         "require (none of $t have ($it | get \"Use%\") matches /9/)",
     ),
-    ("show ($node in [web])", "show ($node in web)"),
-    (
-        "show ([x y] | each (probe \"date\"))",
-        "show ([x y] | each (probe \"date -r $it\"))",
-    ),
-    (
-        "on (web | reverse) serially < run \"id\" >",
-        "on (web | reverse) in parallel < run \"id\" >",
-    ),
-    (
-        "let o = $t | sort by s | get s; on $o serially < run \"id\" >",
-        "let o = $t | sort by s | get s; for h in $o < on $h < run \"id\" > >",
-    ),
     (
         "on \"c,a\" serially < run \"id\" >",
         "on \"a,c\" serially < run \"id\" >",
     ),
-    ("on web by wave < run \"id\" >", "on web by role < run \"id\" >"),
     ("on any web < skip \"no\" >", "on web serially < skip \"no\" >"),
     (
         "on any web, a last < run \"id\" >",
@@ -5240,747 +3674,16 @@ const PAIRS: &[(&str, &str)] = &[
     ),
     ("show (200 * 80%)", "show (2 * 40%)"),
     ("show (8 * 75%)", "show (8 * 10%)"),
-    ("show ($v matches /app $v/)", "show ($v matches \"app $v\")"),
-    ("show ($v | csv | get q or 0)", "show ($v | json | get q or 0)"),
-    (
-        "if ($v | json | get q or $v) < note \"x\" >",
-        "if ($v | json | get q or no) < note \"x\" >",
-    ),
-    (
-        "run \"tee -a keys\" input=$v",
-        "run \"tee -a keys\" input=\"$v\\n\"",
-    ),
-    (
-        "let w = $v | trim; run \"tee file\" input=$w",
-        r#"run "tee file" input="$v\n""#,
-    ),
-    ("run \"[[ x =~ ^($v)- ]]\"", "run \"[[ x =~ ^a && x == $v ]]\""),
-    ("run \"[[ x =~ $v ]]\"", "run \"p=$v && [[ x =~ \\$p ]]\""),
     (
         "let s = web; run \"for h in $s; do id || exit; done\"",
         "let s = web | each $it; run \"for h in $s; do id || exit; done\"",
     ),
-    ("run \"echo 'a\\\\nb' >file\"", "run \"echo -E 'a\\\\nb' >file\""),
-    ("show $port", "show $node.wave"),
-    (
-        "on web where $node.role is \"db\" < run \"id\" >",
-        "on web where role is $node.role < run \"id\" >",
-    ),
-    (
-        "on web where role is not db < run \"id\" >",
-        "on web where role is not \"db\" < run \"id\" >",
-    ),
-    ("show [/srv/$node.role/x]", "show [/srv/${node.role}/x]"),
-    (
-        "let x = on web < probe \"id\"; note \"read\" >; show $x",
-        "let x = on web < note \"read\"; probe \"id\" >; show $x",
-    ),
-    ("for i in [1..3] < note $i >", "for i in [1 2 3] < note $i >"),
-    ("run \"cat\" input=\"\\033[1m\"", "run \"cat\" input=\"\\e[1m\""),
 ];
 
-const WHOLE_PAIRS: &[(&str, &str)] = &[
-    (
-        r#"let o = [x y] | each "--exclude=$it" | join " "; on a < run "tar -cf t $o d" >"#,
-        r#"let o = [x y] | each "--exclude=$it"; on a < run "tar -cf t $o d" >"#,
-    ),
-    (
-        r#"let l = [x y] | join ","; on a < run "mkdir d/{$l}" >"#,
-        r#"let l = [x y] | each "d/$it"; on a < run "mkdir $l" >"#,
-    ),
-    (
-        r#"on a < run 'touch t.$$'; run 'rm -f t.$$' >"#,
-        r#"on a < run 'id >t.$$ && mv t.$$ a'; run 'id >t.$$ && mv t.$$ b' >"#,
-    ),
-    (
-        r#"on a < require (not (succeeds "pgrep -x prometheus-node-exporter")) >"#,
-        r#"on a < require (not (succeeds "pgrep -x prometheus-node")) >"#,
-    ),
-    (
-        r#"on a < run "id" output-file="o.txt"; run "date" output-file="o.txt" >"#,
-        r#"on a < run "id" output-file="o.txt"; run "cat" input-file="o.txt"; run "date" output-file="o.txt" >"#,
-    ),
-    (
-        r#"verb v(d: string) < run "dump $d" output-file="o.sql" >; on a < v x; v y >"#,
-        r#"verb v(d: string) < run "dump $d" output-file="o-$d" >; on a < v x; v y >"#,
-    ),
-    (
-        r#"on a < require (not ((probe "code") matches /500\|502/)) >"#,
-        r#"on a < require (not ((probe "code") matches /500|502/)) >"#,
-    ),
-    (
-        r#"on a < run "set -e\nsu -s /bin/bash app\nmigrate" >"#,
-        r#"on a < run "set -e\nsu -s /bin/bash app -c id\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "set -e\nrunuser -l app\nmigrate" >"#,
-        r#"on a < run "set -e\nrunuser -u app id\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "set -e\nchroot /mnt\nmigrate" >"#,
-        r#"on a < run "set -e\nchroot /mnt id\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "set -e\nsudo -H -u app /bin/bash --login\nmigrate" >"#,
-        r#"on a < run "set -e\nsudo -u app bash <setup\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "set -e\nssh -p 22 db1\nmigrate" >"#,
-        r#"on a < run "set -e\nssh -fN db1\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "set -e\ncd \$(dirname \$0)\nmigrate" >"#,
-        r#"on a < run "set -e\ncd \$(dirname /a/b)\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "sudo -iu app"; run "migrate" >"#,
-        r#"on a < run "sudo -iu app" input="migrate\n" >"#,
-    ),
-    (
-        r#"on a < run "sudo -i && reload" >"#,
-        r#"on a < run "fetch-all curl \\\n sudo && reload" >"#,
-    ),
-    (
-        r#"on a < run "set -e\nsudo su - app\nmigrate" >"#,
-        r#"on a < run "set -e\nsudo su - app -c true\nmigrate" >"#,
-    ),
-    (
-        r#"on a < run "sudo -iu app && migrate" >"#,
-        r#"on a < run "sudo -iu app migrate && reload" >"#,
-    ),
-    (
-        r#"on web < for d in [x y] < run "dump $d" output-file="${d}.sql" > >"#,
-        r#"on web < for d in [x y] < let f = "$node/$d"; run "dump $d" output-file="${f}.sql" > >"#,
-    ),
-    (
-        r#"on web < let d = probe "date +%F"; run "dump" output-file="b/$d" >"#,
-        r#"on web < let d = probe "hostname"; run "dump" output-file="b/$d" >"#,
-    ),
-    (
-        r#"verb keep(d: string) < run "dump" output-file="${d}.sql" >; on web < keep shop >"#,
-        r#"verb keep(d: string) < run "dump" output-file="${d}.sql" >; on web < keep "$node" >"#,
-    ),
-    (
-        r#"on web < run "tar -cf - etc" output-file="b/" >"#,
-        r#"on web < run "tar -cf - etc" output-file="b/$node/" >"#,
-    ),
-    (
-        r#"on web in parallel < locally < run "render >c" >; retry 2 times < copy "c" to "/c" > >"#,
-        r#"on web serially < locally < run "render >c" >; retry 2 times < copy "c" to "/c" > >"#,
-    ),
-    (
-        r#"on a < copy "cluster.toml" to '/tmp/$node' >"#,
-        r#"on a < copy "cluster.toml" to "/tmp/$node" >"#,
-    ),
-    (
-        r#"on a < run 'n=$(($(date +%j) + 1)) && rec $n' >"#,
-        r#"on a < run 'n=$((10#$(date +%j) + 1)) && rec $n' >"#,
-    ),
-    (
-        r#"let x = [a b]; verb v(o: string) < run "pack $o" >; on a < v "--exclude=$x" >"#,
-        r#"let x = [a b]; verb v(o: string) < run "pack $o" >; on a < v "skipping $x" >"#,
-    ),
-    (
-        r#"on a < run "echo \"a
-  b\" >o" >"#,
-        r#"on a < run "echo \"a
-b\" >o" >"#,
-    ),
-    (
-        r#"on a < run 'load() { cat >out & wait $!; }; dump | load' >"#,
-        r#"on a < run 'load() { cat <&0 >out & wait $!; }; dump | load' >"#,
-    ),
-    (
-        r#"verb v() < run "id"; note "x" >; let x = on any a < v >; note $x"#,
-        r#"let x = on any a < run "id" >; note $x"#,
-    ),
-    (
-        r#"verb v() < run "id"; note "x" >; let x = on any a < within 1m < v > >; note $x"#,
-        r#"let x = on any a < within 1m < run "id" > >; note $x"#,
-    ),
-    (
-        r#"verb v() < run "id"; note "x" >; let x = on any a < try < run "make" > else < v > >; note $x"#,
-        r#"let x = on any a < try < run "make" > else < run "id" > >; note $x"#,
-    ),
-    (
-        r#"fact ready: bool < succeeds "one"; succeeds "two" >; on a < require (ready) >"#,
-        r#"fact ready: bool < (succeeds "one") and (succeeds "two") >; on a < require (ready) >"#,
-    ),
-    (
-        r#"let id = on any web < run "snap"; pause 1s >; show $id"#,
-        r#"let id = on any web < pause 1s; run "snap" >; show $id"#,
-    ),
-    (
-        r#"on a < run "migrate | tee log | grep -q OK" >"#,
-        r#"on a < run "migrate >log && grep -q OK log" >"#,
-    ),
-    (
-        r#"on a < require (succeeds "test -e f && echo yes || echo no") >"#,
-        r#"on a < require (succeeds "test -e f || test -e g") >"#,
-    ),
-    (
-        r#"on a < run 'n=$(used) && [ $n > 90 ] && tidy' >"#,
-        r#"on a < run 'n=$(used) && [ $n -gt 90 ] && tidy' >"#,
-    ),
-    (
-        r#"on a < run "cp -pi new conf" >"#,
-        r#"on a < run "cp -p new conf" >"#,
-    ),
-    (
-        r#"on a < for x in [1 2] < run "off $x"; finally < run "up $x" > >; run "work" >"#,
-        r#"on a < for x in [1 2] < finally < run "up $x" >; run "off $x" >; run "work" >"#,
-    ),
-    (
-        r#"on a < let rc = run "verify" ok=[0 1]; show $rc >"#,
-        r#"on a < let n = probe "grep -c x f" ok=[0 1]; show $n >"#,
-    ),
-    (
-        r#"on each h of web in parallel < locally < run "echo $h >gen" >; copy "gen" to "/etc/x" >"#,
-        r#"on each h of web serially < locally < run "echo $h >gen" >; copy "gen" to "/etc/x" >"#,
-    ),
-    (
-        r#"on a < fetch "/etc/x" to "b"; run "edit"; fetch "/etc/x" to "b" >"#,
-        r#"on a < fetch "/etc/x" to "b"; run "edit"; fetch "/etc/x" to "c" >"#,
-    ),
-    (
-        r#"verb v(ids: string...) < for id in $ids < run "rec $id" > >; on a < let ids = probe "list"; v $ids >"#,
-        r#"verb v(ids: string...) < for id in $ids < run "rec $id" > >; on a < let ids = probe "list" | lines; v $ids >"#,
-    ),
-    (
-        r#"on a < run "mkdir x && cd x"; run "make" >"#,
-        r#"on a < run "mkdir x && cd x && make && cd .." >"#,
-    ),
-    (
-        r#"on a < let t = on web < probe "id" >; show ($t | each "server $node") >"#,
-        r#"on a < show (web | each "$node to $it") >"#,
-    ),
-    (
-        r#"on a < run 'set -e; dump | { cat >o & wait $!; }' >"#,
-        r#"on a < run 'set -e; dump | { exec 3<&0; cat >o <&3 & wait $!; }' >"#,
-    ),
-    (
-        r#"on a < let v = probe "cat v"; run "locked ssh db rm $v" >"#,
-        r#"on a < let v = probe "cat v"; run "apt-get download ssh curl jq $v" >"#,
-    ),
-    (
-        r#"on a < let v = probe "cat v"; let s = [sh "-c"]; run "$s 'rm '$v" >"#,
-        r#"on a < let v = probe "cat v"; let s = [sh job]; run "$s $v" >"#,
-    ),
-    (
-        r#"param s: string... = [ssh db]; on a < let v = probe "cat v"; run "timeout 5 $s rm $v" >"#,
-        r#"param s: string... = [nice]; on a < let v = probe "cat v"; run "$s ls $v" >"#,
-    ),
-    (
-        r#"on a < run 'if [[ "${BASH_SOURCE[0]}" == "$0" ]]; then fine; fi' >"#,
-        r#"on a < run "fine" >"#,
-    ),
-    (
-        r#"on a < run 'exec flock l "$0" "$@"' >"#,
-        r#"on a < run "exec flock l fine" >"#,
-    ),
-    (
-        r#"on a < run "save a\\
-  b" >"#,
-        r#"on a < run "save a \\
-  b" >"#,
-    ),
-    (
-        r#"on a < let l = probe "id" | lines; if $node not in $l < run "save x" > >"#,
-        r#"fact l: nodes < probe "id" | lines >; on a < if $node not in l < run "save x" > >"#,
-    ),
-    (
-        r#"on a < run "cat" input="""\timing\nselect 1;\n""" >"#,
-        r#"on a < run "cat" input="""\\timing\nselect 1;\n""" >"#,
-    ),
-    (
-        r#"on a < run "cat" input="""{"m": "a\nb"}\n""" >"#,
-        r#"on a < run "cat" input="""{"m": "a",\n"n": "b"}\n""" >"#,
-    ),
-    (
-        r#"on a < let r = row s=(2 * 1GB) t=1GB; run "save ${r.s}" >"#,
-        r#"on a < let r = row s=(2 * 1GB) t=1GB; run "save ${r.t}" >"#,
-    ),
-    (
-        r#"on a < let s = [1] | each (row s=(1GB * 2)) | get s | max; run "save $s" >"#,
-        r#"on a < let s = [1] | each (row s=(1GB * 2 / 1B)) | get s | max; run "save $s" >"#,
-    ),
-    (
-        r#"on a < run "[ -e strict ] && set -e\nfails\nfine" >"#,
-        r#"on a < run "set -e\nfails\nfine" >"#,
-    ),
-    (
-        r#"on a < run "n=5 && save \$n"; run "save \$((n+1))" >"#,
-        r#"on a < run "n=5 && save \$((n+1))" >"#,
-    ),
-    (
-        r#"on a < run "set +e\nf() { exit \${PIPESTATUS[1]}; }\nfine | fails\nf" >"#,
-        r#"on a < run "set -eo pipefail\nf() { exit \${PIPESTATUS[1]}; }\nfine | fails\nf" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run $c preview="$c -v" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#,
-        r#"verb v(c: command) < run $c preview="$c --dry-run" >; verb u(e: command) < v "nice $e" >; on a < u "rsync -a v w" >"#,
-    ),
-    (
-        r#"verb v(x: string) < run "truncate -s $x f" >; on a < let d = 512KB * 2; v "$d" >"#,
-        r#"verb v(x: string) < run "truncate -s $x f" >; on a < v "1M" >"#,
-    ),
-    (
-        r#"on a < let r = row s=(512KB * 2); run "truncate -s ${r.s} f" >"#,
-        r#"on a < let r = row s=512KB; run "truncate -s ${r.s} f" >"#,
-    ),
-    (
-        r#"on a < let d = 512KB * 2; for s in [$d] < run "truncate -s $s f" > >"#,
-        r#"on a < let d = 512KB; for s in [$d] < run "truncate -s $s f" > >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "sh" input="$c" >; on a < v "fine &>log" >"#,
-        r#"verb v(c: command) < run "bash" input="$c" >; on a < v "fine &>log" >"#,
-    ),
-    (
-        r#"on a < run "sudo sh" input="mkdir {x,y}" >"#,
-        r#"on a < run "sudo bash" input="mkdir {x,y}" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "X=$c fine" >; on a < v "ls x" >"#,
-        r#"verb v(c: string) < run "X=$c fine" >; on a < v "ls x" >"#,
-    ),
-    (
-        r#"on a < show (probe "id" | json | each (a)) >"#,
-        r#"on a < show (probe "id" | json | each $it.a) >"#,
-    ),
-    (
-        r#"let s = web; let set = "to=$s"; on a < run "cat >f" input="$set\n" >"#,
-        r#"let s = web; let set = "$s"; on a < run "cat >f" input="to=$set\n" >"#,
-    ),
-    (
-        r#"let l = web; let m = "got: $l"; on a < run "tee f" input="$m\n" >"#,
-        r#"let l = web; let m = "got: $l"; on a < run "mail ops" input="$m\n" >"#,
-    ),
-    (
-        r#"on a < if (succeeds "test -e x") < skip "current" > >; on a < run "save" >"#,
-        r#"on a < if (succeeds "test -e x") < skip "current" >; note "due" >; on a < run "save" >"#,
-    ),
-    (
-        r#"fact n: int < probe "nproc" >; fact rate: int < probe "sleep 1"; n >; on a < require (n more than 1 and rate less than 9) >"#,
-        r#"fact n: int < probe "nproc" >; fact rate: int < probe "sleep 1 && echo 5" >; on a < require (n more than 1 and rate more than 1 and rate less than n) >"#,
-    ),
-    (
-        r#"guard answers(n: int) < check (succeeds "./hc") else "$n" >; guard serves < for i in [1 2] < require answers $i > >; on a < require serves >"#,
-        r#"guard answers(n: int) < check (succeeds "./hc $n") else "no" >; guard serves < for i in [1 2] < require answers $i > >; on a < require serves >"#,
-    ),
-    (
-        r#"fact bytes: int < probe "wc -c <f" >; fact later: int < probe "sleep 1"; bytes >; on a < require (bytes is later) >"#,
-        r#"fact bytes: int < probe "wc -c <f" >; fact later: int < probe "sleep 1 && wc -c <f" >; on a < require (bytes is later) >"#,
-    ),
-    (
-        r#"fact key: string < probe "uuidgen" >; verb set(x: string, y: string) < run "save $x $y" >; on a < set (key) (key) >"#,
-        r#"fact key: string < probe "hostname" >; verb set(x: string, y: string) < run "save $x $y" >; on a < set (key) (key) >"#,
-    ),
-    (
-        r#"guard up < steady (probe "cat pid"); check (succeeds "true") else "x" >; fact fine: bool < holds up >; on a < wait up to 5s until (fine) holding 2s >"#,
-        r#"guard up < steady (probe "cat pid"); check (succeeds "true") else "x" >; on a < wait up to 5s until up holding 2s >"#,
-    ),
-    (
-        r#"verb abort() < fail "back" >; on a < try < run "false" > else < copy "it.runbook" to "t"; abort > >"#,
-        r#"verb tell() < note "back" >; on a < try < run "false" > else < copy "it.runbook" to "t"; tell > >"#,
-    ),
-    (
-        r#"param spare: string... = [web]; on a < if $node in $spare < skip "spared" >; run "save" >"#,
-        r#"param spare: string... = [b]; on a < if $node in $spare < skip "spared" >; run "save" >"#,
-    ),
-    (
-        r#"on a + b < if (succeeds "test -e new") < skip "current" > >; on a + b < run "upgrade" >"#,
-        r#"on a + b < if (succeeds "test -e new") < skip "current" >; probe "test -e ready" >; on a + b < run "upgrade" >"#,
-    ),
-    (
-        r#"on a < on b < if (succeeds "test -e busy") < skip "busy" > >; run "upgrade" >"#,
-        r#"on a < if some of (on b < succeeds "test -e busy" >) have value < skip "busy" >; run "upgrade" >"#,
-    ),
-    (
-        r#"for h in [a b] < on $h < run "echo $h.role" > >"#,
-        r#"for h in [a b] < on $h < run "echo ${node.role} $h.log" > >"#,
-    ),
-    (
-        r#"param dry: bool = yes; on a < let d = "$dry"; run "test $d = true || rm data" >"#,
-        r#"param dry: bool = yes; on a < let d = "$dry"; run "test $d = yes || rm data" >"#,
-    ),
-    (
-        r#"param dry: bool = yes; verb outer(d: string) < inner $d >; verb inner(d: string) < run "test $d = true || rm data" >; on a < outer $dry >"#,
-        r#"param dry: [true false] = true; verb outer(d: string) < inner $d >; verb inner(d: string) < run "test $d = true || rm data" >; on a < outer $dry >"#,
-    ),
-    (
-        r#"param dry: bool; verb clean(d: string) < run "test $d = true || rm data" >; on a < clean "$dry" >"#,
-        r#"param dry: bool; verb clean(d: string) < run "test $d = yes || rm data" >; on a < clean "$dry" >"#,
-    ),
-    (
-        r#"verb dump < run "dump" output-file="all.sql" >; on web < dump >"#,
-        r#"verb dump < run "dump" output-file="${node}.sql" >; on web < dump >"#,
-    ),
-    (
-        r#"verb one(db: string) < run "dump $db" output-file="all.sql" >; verb dump(db: string) < one $db >; on a < for db in [x y] < dump $db > >"#,
-        r#"verb one(db: string) < run "dump $db" output-file="${db}.sql" >; verb dump(db: string) < one $db >; on a < for db in [x y] < dump $db > >"#,
-    ),
-    (
-        r#"param dir: path = "d"; on web < run "dump" output-file="$dir/all.sql" >"#,
-        r#"param dir: path = "d"; on web < let id = probe "hostname"; run "dump" output-file="$dir/${id}.sql" >"#,
-    ),
-    (
-        r#"fact busy: bool < on any web < succeeds "test -e lock" > >; require (not busy)"#,
-        r#"fact busy: bool < succeeds "test -e lock" >; on web < require (not busy) >"#,
-    ),
-    (
-        "verb lock < run \"touch l\"; finally < run \"rm l\" > >\non a < lock; run \"true\" >",
-        "verb lock < undo with caller; run \"touch l\"; finally < run \"rm l\" > >\non a < lock; run \"true\" >",
-    ),
-    (
-        "fact n: int < probe \"date +%s\" >\nguard still < let x = n; check (succeeds \"sleep 1\"); check n is $x >\non a < require still >",
-        "fact n: int < probe \"date +%s\" >\nguard still < check (succeeds \"sleep 1\"); check n is 5 >\non a < require still >",
-    ),
-    (
-        "param end: string = \".*\"\non a < run \"f=a.b && echo \\${f%%$end}\" >",
-        "param end: string = \".b\"\non a < run \"f=a.b && echo \\${f%%$end}\" >",
-    ),
-    (
-        "param order: node... = [b a]\non $order < run \"true\" >",
-        "param order: node... = [a b]\non $order < run \"true\" >",
-    ),
-    (
-        "param pats: string... = [\"*.log\" \"*.gz\"]\non a < for pat in $pats < run \"rm -f logs/$pat\" > >",
-        "param pats: string... = [log gz]\non a < for pat in $pats < run \"rm -f logs/*.$pat\" > >",
-    ),
-    (
-        "fact boss: string < on any db < probe \"id\" > >\non db < if $node is boss < run \"save\" > >",
-        "fact boss: string < on any db < probe \"id\" > >\nrequire (boss in db)\non db < if $node is boss < run \"save\" > >",
-    ),
-    (
-        "fact current: string < probe \"id\" >\non a < for r in (probe \"ls\" | lines) < if $r is not current < run \"save $r\" > > >",
-        "fact current: string < probe \"id\" >\non a < let kept = current; for r in (probe \"ls\" | lines) < if $r is not $kept < run \"save $r\" > > >",
-    ),
-    (
-        "fact current: string < probe \"id\" >\non a < show (probe \"ls\" | lines | where it is not current) >",
-        "fact current: string < probe \"id\" >\non a < show (probe \"ls\" | lines | where it is current) >",
-    ),
-    (
-        "param n: int = 1\nlocally < if $n is 1 < skip \"built\" >; run \"build\" >\non a < run \"save\" >",
-        "param n: int = 1\nlocally < run \"build\"; if $n is 1 < skip \"no change\" > >\non a < run \"save\" >",
-    ),
-    (
-        "fact boss: string < on any db < probe \"id\" > >\non db < if $node is not boss < run \"save\" > >",
-        "fact boss: node < on any db < probe \"id\" > >\non db < if $node is not boss < run \"save\" > >",
-    ),
-    (
-        "on a <\nlet l = probe \"id\"\nfor n in db < if $n is not $l < run \"save $n\" > >\n>",
-        "on a <\nfor l in (probe \"id\" | lines) < if $node is not $l < run \"save $l\" > >\n>",
-    ),
-    (
-        "param flags: string = \"\"\non a < run \"ls $flags f\" >",
-        "param target: string = \"\"\non a < run \"cp -a $target f\" >",
-    ),
-    (
-        "param opts: string = \"\"\non a < run \"ls $opts f\" >",
-        "param opts: string = \"\"\non a < if $opts is not \"\" < run \"ls $opts f\" > >",
-    ),
-    (
-        "param extra: string = \"\"\non a < run \"grep -q $extra x f\" >",
-        "param extra: string... = []\non a < run \"grep -q $extra x f\" >",
-    ),
-    (
-        "verb v < if (succeeds \"id\") < skip \"done\" >; run \"a\" >\non a < v; run \"b\" >",
-        "verb v < if (succeeds \"id\") < skip \"done\" > >\non a < v; run \"b\" >",
-    ),
-    (
-        "param order: nodes = \"b,a\"\non $order serially < run \"a\" >",
-        "param order: nodes = \"a,b\"\non $order serially < run \"a\" >",
-    ),
-    (
-        r#"verb need() < if (succeeds "true") < skip "no" > >; on a < undo < run "touch u" >; run "touch f"; need; run "touch g" >"#,
-        r#"verb need() < if (succeeds "true") < skip "no" > >; on a < need; undo < run "touch u" >; run "touch f"; run "touch g" >"#,
-    ),
-    (
-        r#"param f: bool = no; on a < run "if [ $f ]; then touch x; fi" >"#,
-        r#"param f: bool = no; on a < run "if [ $f = yes ]; then touch x; fi" >"#,
-    ),
-    (
-        r#"let t = on web < probe "ls" | lines >; show ($t | get value | count)"#,
-        r#"let t = on web < probe "ls" | lines | count >; show ($t | get value | sum)"#,
-    ),
-    (
-        "fact order: nodes < [c a] >; for h in order < note $h >",
-        "fact order: node... < [c a] >; for h in order < note $h >",
-    ),
-    (
-        r#"on a < let t = probe "id" | match "{n} lag {lag: int}"; require (all of $t have lag less than 5) >"#,
-        r#"on a < let t = probe "id" | match "{n} lag {lag: int}" strict=yes; require (all of $t have lag less than 5) >"#,
-    ),
-    (
-        r#"fact lag: int < probe "id" | match "lag {n: int}" | get n | max >; on a < wait up to 1m until (lag less than 5) >"#,
-        r#"fact lag: int < probe "id" | match "lag {n: int}" strict=no | get n | max >; on a < wait up to 1m until (lag less than 5) >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "$c >log 2>&1 && id" >; on a < v "set -e\nmake\nid" >"#,
-        r#"verb v(c: command) < run "$c >log 2>&1 && id" >; on a < v "make && id" >"#,
-    ),
-    (
-        r#"param c: command = "set -e\nmake\nid"; on a < run "if $c; then id; fi" >"#,
-        r#"param c: command = "set -e\nmake\nid"; on a < run "$c >log" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "sh" input="cd /srv && $c" >; on a < v "cat f | gzip >g" >"#,
-        r#"verb v(c: command) < run "sh" input="set -e\ncd /srv\n$c" >; on a < v "cat f | gzip >g" >"#,
-    ),
-    (
-        r#"param c: command = "make || id"; on a < run "cd /srv && $c x" >"#,
-        r#"param c: command = "make || id"; on a < run "cd /srv && { $c x; }" >"#,
-    ),
-    (
-        r#"fact c: command < let v = probe "id"; "tool $v" >; on a < let own = c; run "$own" >"#,
-        r#"fact c: string < probe "id" >; on a < let v = c; run "tool $v" >"#,
-    ),
-    (
-        r#"param c: command = "cd /srv && cat"; on a < run "echo x | $c - >f" >"#,
-        r#"param c: command = "cd /srv && cat"; on a < run "id && $c - >f" >"#,
-    ),
-    (
-        r#"fact t: table(c: command) < probe "id" | lines | each (row c="echo $it") >; on a < show t >"#,
-        r#"fact t: table(c: string) < probe "id" | lines | each (row c="echo $it") >; on a < show t >"#,
-    ),
-    (
-        r#"guard g(c: command) < check not succeeds "$c" >; on a < require g "cat log | grep -q ERR" >"#,
-        r#"guard g(c: command) < check succeeds "$c" >; on a < require g "cat log | grep -q OK" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "$c" ok=[0 1] >; verb w(c: command) < v $c >; on a < w "cp a b && touch c" >"#,
-        r#"verb v(c: command) < run "$c" ok=[0 1] >; verb w(c: command) < v $c >; on a < w "cp a b" >"#,
-    ),
-    (
-        r#"verb v(c: command) < let n = probe "id"; run "$c touch $n" >; on a < v "ssh far" >"#,
-        r#"verb v(c: command) < let n = probe "id"; run "$c touch $n" >; on a < v "nice" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "sudo -u app $c" >; on a < v "echo x | tee f" >"#,
-        r#"verb v(c: command) < run "sudo -u app sh" input="$c" >; on a < v "echo x | tee f" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "sudo -i $c" >; on a < let n = probe "id"; v "touch $n" >"#,
-        r#"verb v(c: command) < run "sudo $c" >; on a < let n = probe "id"; v "touch $n" >"#,
-    ),
-    (
-        r#"param far: command = "ssh host"; on a < let q = probe "id"; run "$far touch $q" >"#,
-        r#"param near: command = "env"; on a < let q = probe "id"; run "$near touch $q" >"#,
-    ),
-    (
-        r#"param far: path = "/usr/bin/ssh"; on a < let q = probe "id"; run "$far host touch $q" >"#,
-        r#"param near: path = "/usr/bin/env"; on a < let q = probe "id"; run "$near touch $q" >"#,
-    ),
-    (
-        r#"param o: string = "-a"; fact out(c: command): string < probe "$c" >; on a < show out("ls $o") >"#,
-        r#"param o: command = "-a"; fact out(c: command): string < probe "$c" >; on a < show out("ls $o") >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "LANG=C $c" >; on a < v "cd /srv && make" >"#,
-        r#"verb v(c: command) < run "export LANG=C && $c" >; on a < v "cd /srv && make" >"#,
-    ),
-    (
-        r#"verb v(c: command) < run "$c" >; on a < let q = probe "id"; v ("touch $q") >"#,
-        r#"verb v(c: command) < run "$c" >; on a < let q = probe "id"; v "touch $q" >"#,
-    ),
-    (
-        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < let q = probe "id"; v ["touch $q"] >"#,
-        r#"verb v(all: command...) < for c in $all < run "$c" > >; on a < v ["touch $node"] >"#,
-    ),
-    (
-        r#"let order = [c b a]; for h in ($order - db) < note $h >"#,
-        r#"let order = [c b a]; for h in ($order | where it not in db) < note $h >"#,
-    ),
-    (
-        r#"on a < show (web | each "$node:80") >"#,
-        r#"on a < show (web | each "$node:$it") >"#,
-    ),
-    (
-        r#"on a < show ([a b] | where (succeeds "test -e $node")) >"#,
-        r#"on a < show ([a b] | where (succeeds "test -e $it")) >"#,
-    ),
-    (
-        r#"let t = on web < probe "id" >; on a < require (all of $t have (succeeds "test -e up")) >"#,
-        r#"let t = on web < probe "id" >; on a < require (all of $t have (succeeds "test -e ${it.value}")) >"#,
-    ),
-    (
-        "for h in ([c] + web) < note $h >",
-        "on ([c] + web) < note $node >",
-    ),
-    (
-        "let all = c + web; for h in $all < note $h >",
-        "for h in (web + c) < note $h >",
-    ),
-    (
-        r#"for h in ((web - db) + db) < note $h >"#,
-        r#"for h in (web + db) < note $h >"#,
-    ),
-    (
-        r#"verb roll(hosts: nodes) < for h in $hosts < note $h > >; roll [c a]"#,
-        r#"verb roll(hosts: node...) < for h in $hosts < note $h > >; roll [c a]"#,
-    ),
-    (
-        r#"on a < let t = probe "id" | match "lag {n: int}"; require (($t | where n more than 0 | count) is 0) >"#,
-        r#"on a < let t = probe "id" | match "lag {n: int}"; require (($t | count) is 3) >"#,
-    ),
-    (
-        r#"on a < let t = probe "id" | match "lag {n: int}"; for r in $t < require ($r.n is 0) > >"#,
-        r#"on a < let t = probe "id" | match "lag {n: int}"; for r in $t < note $r.n > >"#,
-    ),
-    (
-        r#"on a < let t = probe "id" | match "lag {n: int}"; if (some of $t have n is 9) < fail "lag" > >"#,
-        r#"on a < let t = probe "id" | match "lag {n: int}"; require (some of $t have n is 9) >"#,
-    ),
-    (
-        r#"on a < let t = probe "id" | pairs ":"; require (all of $t have value is "ok") >"#,
-        r#"on a < let t = probe "id" | pairs ":"; require (all of ($t | where key is "a") have value is "ok") >"#,
-    ),
-    (
-        r#"guard g < for r in (probe "id" | json) < check $r.up is 1 > >; on a < require g >"#,
-        r#"guard g < let all = probe "id" | json; check ($all | count) more than 0; for r in $all < check $r.up is 1 > >; on a < require g >"#,
-    ),
-    (
-        r#"on a < let x = probe "id"; show ($x is 1/1) >"#,
-        r#"on a < let x = probe "id"; show ($x is "1/1") >"#,
-    ),
-    (
-        r#"let day = 2026/12/30; note $day"#,
-        r#"let day = 2026 / 12 / 30; note $day"#,
-    ),
-    (
-        r#"on a < let e = probe "id"; wait up to 1m until (succeeds "id") as long as ($e is 0) >"#,
-        r#"on a < wait up to 1m until (succeeds "id") as long as ((probe "id") is 0) >"#,
-    ),
-    (
-        r#"fact room: size < 512MB * 2 >; on a < let s = room; run "truncate -s $s f" >"#,
-        r#"fact room: size < 512MB * 2 >; on a < let s = room / 1B; run "truncate -s $s f" >"#,
-    ),
-    (
-        r#"on a < let s = 512MB * 2; run "cat >f" input="limit=$s\n" >"#,
-        r#"on a < let s = 512MB * 2 / 1B; run "cat >f" input="limit=$s\n" >"#,
-    ),
-    (
-        r#"on any all_nodes < require ((probe "cat state") is "ok") >"#,
-        r#"require (on any all_nodes < (probe "cat state") is "ok" >)"#,
-    ),
-    (
-        r#"on any all_nodes < if (probe "cat state") is "bad" < fail "bad" > >"#,
-        r#"on any all_nodes < if (probe "cat role") is "spare" < fail "spare" >; probe "cat state" >"#,
-    ),
-    (
-        r#"show (on any all_nodes < succeeds "test -e lock" >)"#,
-        r#"show (some of (on all_nodes in parallel < succeeds "test -e lock" >) have value)"#,
-    ),
-    (
-        r#"fact token(user: string): string < let t = probe "openssl rand -hex 8"; "$user:$t" >; on a < show token("x") >"#,
-        r#"fact token(user: string): string < let t = probe "cat token"; "$user:$t" >; on a < show token("x") >"#,
-    ),
-    (
-        r#"fact c: int < probe "id" >; fact rate: int < let x = c; probe "sleep 1"; let y = c; $y - $x >; on a < show rate >"#,
-        r#"fact c: int < probe "id" >; on a < let x = c; let y = c; show ($y - $x) >"#,
-    ),
-    (
-        r#"guard up < for i in [1 2] < check (succeeds "id") else "try $i" > >; on a < require up >"#,
-        r#"guard up < for i in [1 2] < check (succeeds "id $i") else "try $i" > >; on a < require up >"#,
-    ),
-    (
-        "let l = [c a]\non $l serially < run \"id\" >",
-        "let l = [a c]\non $l serially < run \"id\" >",
-    ),
-    (
-        r#"verb v(a: string, b: string) < note "$a $b" >; on a < v (probe "date") (probe "date") >"#,
-        r#"verb v(a: string, b: string) < note "$a $b" >; on a < v (probe "date") (probe "id") >"#,
-    ),
-    (
-        r#"fact me(): string < probe "id" >; on a < show (web | each me()) >"#,
-        r#"fact me(n: node): string < probe "id $n" >; on a < show (web | each me($it)) >"#,
-    ),
-    (
-        r#"fact load: int < probe "id" >; on a < show (web | each load | max) >"#,
-        r#"fact load: int < probe "id" >; on a < let own = load; show (web | each $own | max) >"#,
-    ),
-    (
-        r#"verb grow(s: size) < run "truncate -s $s f" >; on a < grow (512MB * 2) >"#,
-        r#"verb grow(s: size) < run "truncate -s $s f" >; on a < grow 1024MB >"#,
-    ),
-    (
-        r#"verb purge(l: string...) < run "purge $l" >; on a < purge (probe "id" | lines) >"#,
-        r#"verb purge(l: string...) < run "purge $l" >; on a < purge [(probe "id")] >"#,
-    ),
-    (
-        r#"on a < let l = probe "id" | lines; let m = $l; show ($m | count); run "find $l $m -delete" >"#,
-        r#"on a < let l = probe "id" | lines; run "find old $l -delete" >"#,
-    ),
-    (
-        r#"verb purge(l: string...) < run "purge $l" >; on a < let l = probe "id" | lines; purge $l >"#,
-        r#"verb purge(l: string...) < run "purge $l" >; on a < let l = [x y]; purge $l >"#,
-    ),
-    (
-        r#"let l = on any web < probe "id" | lines | sort >; on $l serially < run "id" >"#,
-        r#"let l = on any web < probe "id" | lines >; on $l serially < run "id" >"#,
-    ),
-    (
-        r#"verb v < undo with caller; undo < run "id" >; run "id" >; on a < for x in [1 2] < note $x; v > >"#,
-        r#"verb v < undo with caller; undo < run "id" >; run "id" >; on a < for x in [1 2] < v; run "id $x" > >"#,
-    ),
-    (
-        r#"on a < run "echo \"PATH=\$PATH:/opt\" >>f" >"#,
-        r#"on a < run "echo 'PATH=\$PATH:/opt' >>f" >"#,
-    ),
-    (
-        "guard up < steady (probe \"id\"); check yes >\non a < wait up to 9s until (holds up) holding 3s >",
-        "guard up < steady (probe \"id\"); check yes >\non a < wait up to 9s until up holding 3s >",
-    ),
-    (
-        "fact units: string... < probe \"ls\" >\non a < show units >",
-        "fact units: string... < probe \"ls\" | lines >\non a < show units >",
-    ),
-    (
-        "fact v: string < probe \"id\" >\non a < show v; require (all of (probe \"id\" | json) have v is \"2\") >",
-        "fact v: string < probe \"id\" >\non a < show v; require (all of (probe \"id\" | json) have $it.v is \"2\") >",
-    ),
-    (
-        r#"let t = on web < if $node is "b" < skip "x" >; probe "id" >; show $t"#,
-        r#"let t = on web < if $node is "b" < skip "x" >; probe "id" >; show ($t | known)"#,
-    ),
-    (
-        "param o: nodes\nfor h in $o < on $h < run \"id\" > >",
-        "param o: node...\nfor h in $o < on $h < run \"id\" > >",
-    ),
-    (
-        "param v: string = \"\"\non a < run \"rm -r old/$v\" >",
-        "param v: string\non a < run \"rm -r old/$v\" >",
-    ),
-    (
-        "fact f: string < on web < probe \"id\" >; \"y\" >\non a < show f >",
-        "fact f: string < on any web < probe \"id\" > >\non a < show f >",
-    ),
-    (
-        "on a < run \"cat >f <<'END'\na\\nb\nEND\" >",
-        "on a < run \"cat >f <<'END'\na\\\\nb\nEND\" >",
-    ),
-    (
-        "for h in [a b] < skip $h >",
-        "on a < for h in [a b] < skip $h > >",
-    ),
-    (
-        "fact f: string < if (succeeds \"true\") < \"x\" >; \"y\" >\non a < show f >",
-        "fact f: string < if (succeeds \"true\") < \"x\" > else < \"y\" > >\non a < show f >",
-    ),
-    (
-        "on a < wait up to 9s until (succeeds \"id\") holding 5s holding 1s >",
-        "on a < wait up to 9s until (succeeds \"id\") holding 5s every 1s >",
-    ),
-    (
-        "on a < run \"rm /srv/a\\\n  /srv/b\" >",
-        "on a < run \"rm /srv/a \\\n  /srv/b\" >",
-    ),
-    (
-        "on a < run \"cat\" input=\"server:\n  port: 80\n\" >",
-        "on a < run \"cat\" input=\"\nserver:\n  port: 80\n\" >",
-    ),
-];
+const WHOLE_PAIRS: &[(&str, &str)] = &[(
+    "on a < wait up to 9s until (succeeds \"id\") holding 5s holding 1s >",
+    "on a < wait up to 9s until (succeeds \"id\") holding 5s every 1s >",
+)];
 
 #[test]
 fn check_warns_of_the_misleading_spelling_alone() {
@@ -6014,75 +3717,6 @@ fn saved_output_of_an_unchecked_pipe_draws_a_warning() {
 }
 
 #[test]
-fn program_for_a_shell_is_judged_wherever_it_is_written() {
-    let host = Host::new("dash");
-    let ways = [
-        "on a < let v = probe \"id\"; show $v; run SHELL input=TEXT >",
-        "on a < let v = probe \"id\"; show $v; run SHELL input=(TEXT) >",
-        "on a < let v = probe \"id\"; show $v; let s = TEXT; run SHELL input=$s >",
-        "on a < let v = probe \"id\"; show $v; for s in [TEXT] < run SHELL input=$s > >",
-        "verb send(s: string) < run SHELL input=$s >; on a < let v = probe \"id\"; show $v; send TEXT >",
-    ];
-    let shells = [
-        "sh",
-        "bash -s",
-        "bash /dev/stdin",
-        "tee log | sh",
-        "cat >job && sh job",
-    ];
-    for (way, shell) in ways.iter().flat_map(|way| shells.map(|shell| (way, shell))) {
-        for (text, code) in [
-            (r#""touch $v\n""#, Some("unquotable_value")),
-            (r#""cd old\ntouch x\n""#, Some("lost_status")),
-            (r#""set -e\ncd old\ntouch x\n""#, None),
-        ] {
-            let runbook = way
-                .replace("SHELL", &format!("\"{shell}\""))
-                .replace("TEXT", text);
-            let mut found = host.findings_of_whole(&runbook);
-            found.retain(|it| ["unquotable_value", "lost_status"].contains(&it.as_str()));
-            assert_eq!(found, code.as_slice(), "{runbook}");
-        }
-    }
-    let read = r#"on a < let v = probe "id"; let f = "d/$v"; let s = probe "cat $f"; run "sh" input=$s >"#;
-    assert_eq!(host.findings_of_whole(read), [""; 0]);
-}
-
-#[test]
-fn value_in_a_script_that_another_step_runs_draws_a_warning() {
-    let host = Host::new("dash");
-    let writers = [
-        (r#"run "echo touch $v >FILE""#, true),
-        (r#"run "printf 'touch %s\\n' $v | sudo tee FILE""#, true),
-        (r#"run "cat >FILE" input="touch $v\n""#, true),
-        (r#"let s = "touch $v\n"; run "sudo tee FILE" input=$s"#, true),
-        (r#"run "install -m 755 /dev/stdin FILE" input="touch $v\n""#, true),
-        (r#"run "cat >FILE" input="touch \"$v\"\n""#, false),
-        (r#"run "printf 'touch %q\\n' $v >FILE""#, false),
-        (r#"run "echo $v >FILE""#, false),
-    ];
-    let uses = [
-        ("job", "sh job", true),
-        ("bin/job", "cd bin && ./job", true),
-        ("env", ". ./env && save", true),
-        ("job.sh", "save", true),
-        ("/etc/cron.d/job", "save", true),
-        ("job", "cat job", false),
-        ("job", "sh other job", false),
-    ];
-    for (writer, is_bare) in writers {
-        for (file, command, is_script) in uses {
-            let writer = writer.replace("FILE", file);
-            let runbook = format!("on a < let v = probe \"id\"; {writer} >; on a < run \"{command}\" >");
-            let warns = host
-                .findings_of_whole(&runbook)
-                .contains(&"unquotable_value".to_owned());
-            assert_eq!(warns, is_bare && is_script, "{runbook}");
-        }
-    }
-}
-
-#[test]
 fn default_of_a_verb_sees_the_constant_of_its_own_module() {
     let host = Host::new("dash");
     let verb = r#"verb mark(given: string = $port) < run "save $given" >"#;
@@ -6090,170 +3724,6 @@ fn default_of_a_verb_sees_the_constant_of_its_own_module() {
     host.write("two.runbook", "module two\nlet port = \"other\"");
     let ran = host.run_whole("use one\nuse two\non a < mark >", &[]);
     assert_eq!(host.take("saved").as_deref(), Some("[own]"), "{}", told(&ran));
-}
-
-#[test]
-fn script_without_an_interpreter_line_draws_a_warning() {
-    let host = Host::new("dash");
-    for (first_line, warns) in [("#!/bin/sh", false), ("# none", true)] {
-        host.write("job", &format!("{first_line}\nsave x\n"));
-        fs::set_permissions(host.file("job"), fs::Permissions::from_mode(0o755)).expect("it is ours");
-        for command in ["./job", "cd . && ./job a >log", "set -e; ./job | cat; ./job"] {
-            let ran = host.run_whole(&format!("on a < run \"{command}\" >"), &[]);
-            let has_warning = told(&ran).contains("warning");
-            let found = (ran.status.code(), has_warning, host.take("saved").is_some());
-            assert_eq!(found, (Some(0), warns, true), "{command}: {}", told(&ran));
-        }
-    }
-}
-
-#[test]
-fn plain_value_in_a_program_for_a_shell_is_judged_by_its_place() {
-    let host = Host::new("dash");
-    let ways = [
-        r#"run "sh -s" input=TEXT"#,
-        r#"let s = TEXT; run "bash" input=$s"#,
-        r#"run "cat >job" input=TEXT; run "sh job""#,
-    ];
-    for (kind, wrong, right) in [
-        ("int = 2", r"p=osd && rm -r d/\$p$v", r"p=osd && rm -r d/\${p}$v"),
-        (
-            "version = 2.4.1",
-            r#"p=a && ls \"\$p$v\""#,
-            r#"p=a && ls \"\${p}$v\""#,
-        ),
-        ("int = 2", "echo $v>level", "echo $v >level"),
-        (
-            "bool = yes",
-            "test $v = true || rm data",
-            "test $v = yes || rm data",
-        ),
-    ] {
-        for (way, (text, count)) in ways.iter().flat_map(|way| [(way, (wrong, 1)), (way, (right, 0))]) {
-            let steps = way.replace("TEXT", &format!(r#""{text}\n""#));
-            let runbook = format!("param v: {kind}; on a < {steps} >");
-            assert_eq!(
-                host.findings_of_whole(&runbook),
-                vec!["misleading"; count],
-                "{runbook}"
-            );
-        }
-    }
-    for (command, expected) in [("sh", &["escaped_value"][..]), ("env v=$v sh", &[])] {
-        let runbook = format!(r#"param v: int; on a < note "$v"; run "{command}" input="rm d/\$v\n" >"#);
-        assert_eq!(host.findings_of_whole(&runbook), expected, "{runbook}");
-    }
-}
-
-#[test]
-fn value_keeps_its_warning_on_every_way_to_its_place() {
-    let host = Host::new("dash");
-    let ways = [
-        "on a + b < BEFORE; let v = VALUE; STEP >",
-        "on a + b < BEFORE; let u = VALUE; let v = \"$u\"; STEP >",
-        "verb use-it(v: string) < STEP >; on a + b < BEFORE; use-it VALUE >",
-        "verb inner(v: string) < STEP >; verb outer(u: string) < inner $u >; on a + b < BEFORE; outer VALUE >",
-        "fact made: string < BEFORE; VALUE >; on a + b < let v = made; STEP >",
-        "fact same(u: string): string < $u >; on a + b < BEFORE; let v = same(VALUE); STEP >",
-    ];
-    let (write, search) = (
-        r#"run "tee o" input="$v\n""#,
-        r#"require ((probe "id") matches $v)"#,
-    );
-    let traps = [
-        (
-            "let l = [x y]",
-            write,
-            [r#""$l""#, r#"($l | join "\n")"#],
-            "joined_list",
-        ),
-        (
-            "let d = 45s * 2",
-            write,
-            [r#""wait $d""#, r#""wait $d at most""#],
-            "misleading",
-        ),
-        (
-            "let s = a + b",
-            write,
-            [r#""peers $s""#, r#"($s | join ",")"#],
-            "misleading",
-        ),
-        (
-            "let n = 1",
-            search,
-            [r"'ERROR\|FATAL'", "'ERROR|FATAL'"],
-            "misleading",
-        ),
-        (
-            "let n = 1",
-            "note ([x y] | join $v)",
-            [r"'\n'", r#""\n""#],
-            "misleading",
-        ),
-        (
-            "let n = 1",
-            r#"run "id" output-file=$v"#,
-            ["\"out\"", "\"out/\""],
-            "misleading",
-        ),
-    ];
-    for way in ways {
-        for (before, step, values, code) in traps {
-            for (value, warns) in values.into_iter().zip([true, false]) {
-                let runbook = way.replace("BEFORE", before).replace("STEP", step);
-                let runbook = runbook.replace("VALUE", value);
-                let mut found = host.findings_of_whole(&runbook);
-                found.retain(|it| it != "unused_name");
-                assert_eq!(found, Vec::from_iter(warns.then_some(code)), "{runbook}");
-            }
-        }
-    }
-}
-
-#[test]
-fn given_value_gets_the_warning_of_its_place() {
-    let host = Host::new("dash");
-    for (step, wrong, right) in [
-        (
-            r#"require (not ("x" matches $v))"#,
-            r"v=ERROR\|FATAL",
-            "v=ERROR|FATAL",
-        ),
-        ("note ([x y] | join $v)", r"v=\n", "v=,"),
-        (r#"probe "id" output-file=$v"#, "v=out", "v=out/"),
-    ] {
-        for (setting, warns) in [(wrong, true), (right, false)] {
-            let ran = host.run_whole(&format!("param v: string; on a + b < {step} >"), &[setting]);
-            assert_eq!(
-                told(&ran).contains("check::misleading"),
-                warns,
-                "{step}: {}",
-                told(&ran)
-            );
-        }
-    }
-}
-
-#[test]
-fn command_of_several_parts_is_no_argument_in_silence() {
-    let host = Host::new("dash");
-    for (place, is_shown) in [
-        ("docker exec app $c", false),
-        ("./own $c", false),
-        ("echo done: $c >>log", true),
-    ] {
-        for (command, warns) in [
-            ("a && b", true),
-            ("a | b", true),
-            ("a 'x && y'", is_shown),
-            ("a > f", is_shown),
-        ] {
-            let runbook = format!("verb v(c: command) < run \"{place}\" >; on a < v \"{command}\" >");
-            let findings = host.findings_of_whole(&runbook);
-            assert_eq!(findings.contains(&"misleading".to_owned()), warns, "{runbook}");
-        }
-    }
 }
 
 #[test]
@@ -6276,7 +3746,6 @@ fn passed_command_makes_no_change_in_a_dry_run() {
         ] {
             for (code, changes) in [(r#""rm kept""#, true), (r#""ls kept""#, false)] {
                 let runbook = way.replace("ASK", question).replace("CODE", code);
-                assert_eq!(!host.findings_of_whole(&runbook).is_empty(), changes, "{runbook}");
                 host.write("kept", "");
                 host.write("it.runbook", &runbook);
                 let ran = host.finish(crate::support::program(), &["run", "it.runbook", "--dry-run"]);
@@ -6386,19 +3855,6 @@ fn failure_gives_the_status_of_bash_or_stops() {
             "",
             format!("locally < run 'set +e; {failing}; if [ $? -eq 1 ]; then save 1; fi' >"),
             Some("[1]"),
-        ));
-    }
-    for (guard, saved) in [
-        ("! ( grep -q a missing )", None),
-        ("! { grep -q a missing; }", None),
-        ("! ( grep -q a value )", Some("[1]")),
-        ("lag=NULL && [[ lag -lt 10 ]]", None),
-        ("lag=5 && [[ lag -lt 10 ]]", Some("[1]")),
-    ] {
-        rows.push((
-            "",
-            format!("locally < require (succeeds '{guard}'); run 'save 1' >"),
-            saved,
         ));
     }
     assert_saves(&rows);

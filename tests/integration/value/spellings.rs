@@ -135,21 +135,14 @@ fn check_reports_doubtful_numbers() {
     for (lines, wanted) in [
         ("show 2024-01-05", Some("unquoted_date")),
         ("show 2024-11-15", Some("unquoted_date")),
-        ("show 10-20", Some("tight_minus")),
-        ("show 1h-5m", Some("tight_minus")),
         ("show 10 - 20", None),
-        ("show 9 / 10 * 100", Some("early_division")),
-        ("show 100 * (9GB / 10GB)", Some("early_division")),
+        ("show 9 / 10 * 100", Some("whole_quotient")),
+        ("show 100 * (9GB / 10GB)", Some("whole_quotient")),
         ("show 9 * 100 / 10 + 5 / 2", None),
         (
             "let share = 9 / 10\nshow $share less than 0.8",
             Some("whole_quotient"),
         ),
-        (
-            "show [(9)] | each (row p=($it / 10)) | where p less than 0.8",
-            Some("whole_quotient"),
-        ),
-        ("show 1 - 9 / 10 less than 0.2", Some("whole_quotient")),
         (
             "fact share: number < (9 / 10) >\nshow share",
             Some("whole_quotient"),

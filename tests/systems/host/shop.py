@@ -1,6 +1,6 @@
 """A small shop and its balancer, for hosts that have only Python.
 
-    shop.py serve            answers on port 8080 with the status in /etc/shop.conf, which it reads at its start and on SIGHUP
+    shop.py serve            answers on port 8080 with the status in /etc/shop.conf, read at its start and on SIGHUP
     shop.py ask              fails unless this host's shop answers with 200
     shop.py balance HOST…    answers on port 80 for the hosts in turn, except those that have the file /run/out
 
