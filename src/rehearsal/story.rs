@@ -19,6 +19,7 @@ use crate::diagnostic::{SourceMap, keep_on_one_row};
 use crate::journal::{Event, EventKind, RunFailureKind, StepResult};
 use crate::simulator::pstorage::harm::describe_storage;
 use crate::simulator::{Inspection, PassedOver};
+use crate::transport::StepPath;
 use crate::value::{name_command, write_duration};
 
 /// How many lines of a story are told.
@@ -31,9 +32,11 @@ pub(super) fn tell_attempt(scene: Scene<'_>, attempt: &Attempt, others: usize) -
     let broken = attempt.broken.as_ref();
     let promise = broken.map_or(Promise::Unbroken, |broken| broken.promise.clone());
     let told = broken.map_or(usize::MAX, |broken| broken.progress.told);
-    let point = broken
-        .and_then(|broken| broken.progress.point.checked_sub(1))
-        .and_then(|index| attempt.points.get(index))
+    let reached = broken.and_then(|broken| attempt.points.get(..broken.progress.point));
+    // A rollback ends by asking how the host is. That is not what has made a report wrong.
+    let is_cause = |path: &StepPath| promise != Promise::Report || !StepPath::is_repair(path.as_str());
+    let point = reached
+        .and_then(|it| it.iter().rfind(|it| is_cause(&it.path)))
         .map(Arc::as_ref);
     // After a failure the run may have continued with an `undo`, which is not the place to show.
     let failed = find_failure(attempt, &promise).and_then(|failure| find_failed_step(attempt, failure));

@@ -26,7 +26,14 @@ const TIMED: [&str; 3] = [
 ];
 /// Runs that judge the cluster by what it looks like right after an act. When a person says that the act was not
 /// done, the rest of its limit is waited for, and it looks another way then.
-const AWAITED: [&str; 3] = ["replicas_urgent", "replicated", "replace_ssd_journal"];
+const AWAITED: [&str; 6] = [
+    "replicas_urgent",
+    "replicated",
+    "replace_ssd_journal",
+    "losing_checks_reboot_again",
+    "losing_checks_restart_again",
+    "losing_checks_upgrade_again",
+];
 /// Runs of a service whose own status says that it runs when it was stopped, which is believed.
 const LYING: [&str; 1] = ["masked_cells"];
 /// Runs in which every act settles by itself, so that nobody is asked.
