@@ -167,7 +167,7 @@ impl Checker<'_, '_> {
                     format!("`{}=` works only on a command that is a step of its own, not on one that gives a value", name.node)
                 }
                 known if known.contains(&"as-root") && name.node.ends_with("user") => {
-                    "to run a command as another user, begin it with `sudo -u NAME`".to_owned()
+                    "name the user on the `on` line, as in `on db, as postgres`".to_owned()
                 }
                 known => format!("it takes {}", list_names(known.iter().copied(), "and")),
             });

@@ -458,6 +458,9 @@ impl Checker<'_, '_> {
                 self.findings.push_value(finding);
                 Type::String
             }
+            Type::Node if field.node == "address" || self.inventory.variables.contains_key(&field.node) => {
+                Type::String
+            }
             Type::Node if self.declared.is_foreign(&self.module, self.inventory) => Type::String,
             Type::Node => {
                 let help = self

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use super::bypass::Bypasses;
 use super::conventions::OWN_UPGRADES;
 use super::conventions::names_leader;
+use super::conventions::{CHANGED, tests_changed};
 use super::error::{EffectError, NameError, UseError};
 use super::findings::Findings;
 use super::hints::Hints;
@@ -130,7 +131,16 @@ fn give_way_to_inventory(declared: &mut Declared, modules: &[Module], main: &Mod
                 declared.group(&module.name, name) != *name || declared.module_needs(&module.name, name)
             })
     };
-    let taken: Vec<&str> = CLOCK_FACTS.into_iter().filter(is_taken).collect();
+    let mut taken: Vec<&str> = CLOCK_FACTS
+        .into_iter()
+        .chain([CHANGED])
+        .filter(is_taken)
+        .collect();
+    // Unless a condition asks for it, `changed` stays a word like any other. The lines of a session come later.
+    let mut own = modules.iter().chain([main]).filter(|it| !it.is_built_in);
+    if !main.text.is_empty() && !own.any(|it| tests_changed(&it.script)) {
+        taken.push(CHANGED);
+    }
     declared.facts.hide(|fact| {
         let name = fact.name.as_str();
         let is_in_inventory = inventory.group(name).is_some() || inventory.find(name).is_some();

@@ -476,6 +476,7 @@ impl Checker<'_, '_> {
                     )?)
                 })
             }
+            _ if self.inventory.is_overridden(name) => None,
             _ => self.inventory.variables.get(name).cloned().and_then(one),
         }
     }

@@ -8,8 +8,13 @@ use crate::syntax::{Expression, Variable, VerbCall, find_all};
 
 /// `copy` takes an empty `mode=` or `owner=` for none, and `fetch` an empty folder for the root.
 pub(super) fn judge_file_arguments(checker: &mut Checker<'_, '_>, call: &VerbCall) {
-    if checker.is_built_in || !["copy", "fetch"].contains(&call.name.node.as_str()) {
+    if checker.is_built_in || !["copy", "template", "fetch"].contains(&call.name.node.as_str()) {
         return;
+    }
+    if call.name.node == "template" {
+        // It may read any of them.
+        let names = Vec::from_iter(checker.scope.iter().map(|it| it.name.clone()));
+        names.iter().for_each(|it| _ = checker.scope.take(it));
     }
     for value in &call.arguments.positional {
         if matches!(value.node, Expression::Variable(_) | Expression::Text(_)) {

@@ -287,7 +287,7 @@ fn manage_units(action: &str, arguments: &Arguments, at: Span) -> Block {
             other => constant_text(other).unwrap_or_default(),
         };
         let mut run = parse_at(
-            &format!(r#"run "systemctl {action} {unit}""#),
+            &format!(r#"run "systemctl {action} {unit}" as-root=yes"#),
             Span::new(at.start, word.span.end),
         );
         let active = format!(r#"(succeeds "systemctl is-active --quiet {unit}" no=[3 4])"#);
@@ -298,7 +298,7 @@ fn manage_units(action: &str, arguments: &Arguments, at: Span) -> Block {
         let mut wait = parse_at(if action == "stop" { "" } else { &wait }, word.span);
         for statement in run.iter_mut().chain(&mut wait) {
             match &mut statement.node {
-                Statement::Command(call) => call.named.clone_from(&arguments.named),
+                Statement::Command(call) => _ = call.named.splice(..0, arguments.named.iter().cloned()),
                 // A run remembers values by their places, so the two durations need different ones.
                 Statement::Wait { limit, .. } => limit.span = at,
                 _ => {}

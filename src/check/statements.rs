@@ -422,7 +422,7 @@ impl Checker<'_, '_> {
                 self.expect(number, &Type::Int, "`at most`");
                 self.at_least_one("at most … at once", number);
             }
-            OnOption::AsRoot => {}
+            OnOption::As(_) => {}
         }
     }
 

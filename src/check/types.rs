@@ -301,7 +301,9 @@ impl Checker<'_, '_> {
             };
             let has_field = match kind {
                 Some(Type::Row(columns)) => columns.iter().any(|column| column.name == field),
-                Some(Type::Node) => self.inventory.variable_names().any(|known| known == field),
+                Some(Type::Node) => {
+                    field == "address" || self.inventory.variable_names().any(|known| known == field)
+                }
                 _ => false,
             };
             if has_field && variable.fields.is_empty() && template.quoting != Quoting::Bare {

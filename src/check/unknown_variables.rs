@@ -27,6 +27,9 @@ pub(super) fn hint_for_variable<'a>(
     if let Some(part) = part {
         return Some(format!("write `${{{part}}}{}`", &text[part.len()..]));
     }
+    if inventory.variable_names().any(|known| known == text) {
+        return Some(format!("`{text}` is a variable of hosts: write `$node.{text}`"));
+    }
     if inventory.group(text).is_some() {
         return Some(format!(
             "`{text}` is a group: write it without `$`; for use in a text, write `let {text} = {text}` first"

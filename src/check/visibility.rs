@@ -2,11 +2,11 @@
 
 use std::collections::{HashMap, HashSet};
 
+use super::conventions::{IMPLIED_BY, called_words};
 use super::module::Module;
 use super::uses::find_uses;
 use crate::inventory::Inventory;
 use crate::library::RUNBOOKS;
-use crate::syntax::{VerbCall, find_all};
 
 /// How the modules of a script came to be loaded.
 #[derive(Default)]
@@ -66,10 +66,10 @@ impl Visibility {
             .keys()
             .chain(&inventory.system)
             .collect();
-        let pauses = || {
+        let is_implied = |module: &str| {
             let own = modules.iter().chain([main]).filter(|it| !it.is_built_in);
-            own.flat_map(|it| find_all::<VerbCall>(&it.script.statements))
-                .any(|it| it.name.node == "pause")
+            let mut called = own.flat_map(|it| called_words(&it.script));
+            called.any(|word| IMPLIED_BY.iter().any(|it| it.0 == module && it.1.contains(&word)))
         };
         // Each module comes before those that use it.
         for module in modules.iter().chain([main]).rev() {
@@ -77,7 +77,7 @@ impl Visibility {
                 || module.name == "files"
                 || wanted.contains(&module.name)
                 || !inventory.installation.has_suggested_systems
-                || (module.name == "base" && pauses())
+                || is_implied(&module.name)
             {
                 wanted.extend(&visibility.uses[&module.name]);
             } else {

@@ -141,9 +141,10 @@ pub(super) fn write_template(flags: &NewFlags) -> Result<Exit, Stop> {
         .system
         .iter()
         .chain(inventory.installation.systems.keys());
-    let body = systems
-        .find_map(|system| template_for(system))
-        .unwrap_or(ANY.to_owned());
+    let body = match name.split('-').any(|word| word == "deploy") {
+        true => DEPLOY.to_owned(),
+        false => systems.find_map(|it| template_for(it)).unwrap_or(ANY.to_owned()),
+    };
     let file = format!("{name}.runbook");
     write_new(Path::new(&file), &body.replace("NAME", name))?;
     let on = match project.inventory_file() {
@@ -175,6 +176,7 @@ fn template_for(system: &str) -> Option<String> {
 
 const PSTORAGE: &str = include_str!("template/pstorage.runbook");
 const ETCD: &str = include_str!("template/etcd.runbook");
+const DEPLOY: &str = include_str!("template/deploy.runbook");
 const ANY: &str = include_str!("template/any.runbook");
 
 /// Writes a file that is not there yet.

@@ -236,7 +236,12 @@ pub(super) fn compare_ons(
         !before.is_empty() && before != now,
         "The node that was handled last may now be handled earlier.",
     );
-    let [was_root, is_root] = [old, new].map(|on| on.options.iter().any(|it| it.node == OnOption::AsRoot));
+    let users = [old, new].map(|on| OnOption::user(&on.options));
+    let [was_root, is_root] = users.map(|it| it == Some("root"));
+    reasons.add_if(
+        users[0] != users[1] && !is_root && users != [Some("root"), None],
+        "The block runs as another user.",
+    );
     reasons.add_if(is_root && !was_root, "The block now runs as root.");
     reasons.add_if(
         was_root && !is_root && has_checks,

@@ -131,9 +131,7 @@ impl Project {
 /// Simulated hosts have the default installation, whatever the inventory says about the real ones.
 fn for_simulated_hosts(plan: &Plan) -> Plan {
     let mut plan = plan.clone();
-    if !plan.inventory.installation.systems.is_empty() {
-        Arc::make_mut(&mut plan.inventory).is_simulated = true;
-    }
+    Arc::make_mut(&mut plan.inventory).is_simulated = true;
     plan
 }
 

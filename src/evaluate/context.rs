@@ -104,6 +104,8 @@ pub struct Frame {
     pub row: Option<Arc<Row>>,
     /// The node that a `where` of a set of nodes looks at: its variables are names.
     pub subject: Option<NodeName>,
+    /// The user of an enclosing `on`, unless that is root.
+    pub user: Option<Arc<str>>,
 }
 
 /// The variable for the members that are down together. No script can write this name.
@@ -116,6 +118,21 @@ impl Frame {
             module: module.into(),
             place,
             ..Frame::default()
+        }
+    }
+
+    /// The fresh frame of a verb, guard or fact that is called here.
+    pub(crate) fn calling(&self, module: &str) -> Frame {
+        Frame {
+            user: self.user.clone(),
+            ..Frame::fresh(module, self.place.clone())
+        }
+    }
+
+    /// Enters an `on`, which may name a user.
+    pub(crate) fn switch_user(&mut self, user: Option<&str>) {
+        if let Some(user) = user {
+            self.user = (user != "root").then(|| user.into());
         }
     }
 
@@ -190,6 +207,7 @@ impl Hash for Frame {
             &self.place,
             self.row.is_some(),
             &self.subject,
+            &self.user,
         )
             .hash(hasher);
     }

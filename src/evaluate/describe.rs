@@ -140,7 +140,7 @@ fn describe_on(on: &On) -> String {
         OnOption::Last(fact) => format!(", {} last", fact.node),
         OnOption::Tolerating(number) => format!(", tolerating {}", inner(number)),
         OnOption::AtMost(number) => format!(", at most {} at once", inner(number)),
-        OnOption::AsRoot => ", as root".to_owned(),
+        OnOption::As(user) => format!(", as {user}"),
     });
     format!(
         "on {any}{}{}{}{}{} {}",

@@ -317,6 +317,9 @@ impl Context<'_> {
                 &constant.value,
             );
         }
+        if let Some(node) = frame.place.node().filter(|_| self.inventory.is_overridden(name)) {
+            return self.field(Value::Node(node.clone()), name, at);
+        }
         if let Some(text) = self.inventory.variables.get(name) {
             return Ok(Value::text(text.as_str()));
         }
@@ -344,6 +347,7 @@ impl Context<'_> {
                 None if self.inventory.variables.contains_key(field) => {
                     Ok(Value::text(self.inventory.variables[field].as_str()))
                 }
+                None if field == "address" => Ok(Value::text(self.inventory.address(&node))),
                 None => Ok(Value::unknown(messages::no_node_variable(
                     &node,
                     &plain_name(field),
@@ -380,7 +384,11 @@ impl Context<'_> {
     /// As [`Context::evaluate`].
     pub fn command(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<CommandLine, Stop> {
         let mut command = self.written_command(frame, written)?;
-        command.is_own = !self.program.origin(written.span).is_standard();
+        command.is_own = !self.program.origin(written.span).is_standard()
+            || self.program.asks_about_application(written.span);
+        if frame.place != ExecutionTarget::Local && self.program.is_users_text(written.span) {
+            command.user.clone_from(&frame.user);
+        }
         Ok(command)
     }
 

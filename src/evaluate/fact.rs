@@ -44,10 +44,10 @@ impl Context<'_> {
             true => "[]".to_owned(),
             false => format!("{arguments:?}"),
         };
-        let user = if self.measured.as_root.get() {
-            " as root"
-        } else {
-            ""
+        let user = match &frame.user {
+            Some(user) => &format!(" as {user}"),
+            None if self.measured.as_root.get() => " as root",
+            None => "",
         };
         let key = [&fact.module, ".", &fact.name, "(", &given, ")@", node, user].concat();
         if let Some(value) = self.measured.fact(&key, self.groups.key(), self.masks) {
@@ -115,7 +115,7 @@ impl Context<'_> {
         arguments: Vec<Value>,
         at: Span,
     ) -> Result<Value, Stop> {
-        let mut inner = Frame::fresh(&fact.module, frame.place.clone());
+        let mut inner = frame.calling(&fact.module);
         if matches!(inner.place, ExecutionTarget::Local) && !fact.reads_clock() {
             inner.place = ExecutionTarget::Nowhere;
         }

@@ -25,7 +25,7 @@ impl Context<'_> {
             }
             .into());
         };
-        let mut inner = Frame::fresh(&guard.module, frame.place.clone());
+        let mut inner = frame.calling(&guard.module);
         if inner.place == ExecutionTarget::Local {
             inner.place = ExecutionTarget::Nowhere;
         }

@@ -253,7 +253,7 @@ impl Context<'_> {
         let outer = self.measured.as_root.get();
         self.measured
             .as_root
-            .set(outer || on.options.iter().any(|option| option.node == OnOption::AsRoot));
+            .set(outer || OnOption::user(&on.options).is_some());
         let result = self.probe_nodes(frame, on, &nodes, at);
         self.measured.as_root.set(outer);
         result
@@ -355,6 +355,7 @@ fn describe_nodes(on: &On) -> String {
 fn on_node(frame: &Frame, on: &On, node: &NodeName) -> Frame {
     let mut inner = frame.clone();
     inner.place = ExecutionTarget::Node(node.clone());
+    inner.switch_user(OnOption::user(&on.options));
     match &on.each {
         Some(name) => inner.with(&name.node, Value::Node(node.clone())),
         None => inner,

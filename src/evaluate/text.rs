@@ -208,7 +208,8 @@ impl Context<'_> {
         command
     }
 
-    /// Exempts a command from running as root if it has `as-root=no`.
+    /// Exempts a command from running as root if it has `as-root=no`. With `yes`, as in `restart UNIT`, it stays root
+    /// in a block `as postgres`.
     pub(crate) fn apply_as_root(
         &self,
         frame: &Frame,
@@ -217,7 +218,12 @@ impl Context<'_> {
     ) -> Result<CommandLine, Stop> {
         Ok(match self.named(frame, named, "as-root", &Type::Bool)? {
             Some(Value::Bool(false)) => command.with_privilege(Privilege::Exempt),
-            _ => command,
+            Some(_) => {
+                let mut command = command;
+                command.user = None;
+                command
+            }
+            None => command,
         })
     }
 

@@ -40,6 +40,8 @@ pub struct Inventory {
     excluded: NodeSet,
     pub(super) nodes: Vec<Node>,
     pub(super) layers: Layers,
+    /// The settings of `ansible.cfg` that may matter to a login, and are not used.
+    pub(super) ignored_settings: Vec<String>,
     pub(super) secret_marks: Marks,
     pub(super) known_secrets: KnownSecrets,
     /// The parameters of a run that would be secret as variables.
@@ -137,6 +139,7 @@ impl Inventory {
             outside_limit: NodeSet::default(),
             excluded: NodeSet::default(),
             layers: Layers::of_nodes(&nodes),
+            ignored_settings: Vec::new(),
             secret_marks: Marks::default(),
             known_secrets: KnownSecrets::default(),
             secret_parameters: BTreeMap::new(),
@@ -238,6 +241,22 @@ impl Inventory {
     /// What the inventory knows of a node under `name`, such as its `rack`.
     pub fn variable(&self, node: &NodeName, name: &str) -> Option<&str> {
         self.layers.text(node, name)
+    }
+
+    /// Whether any of its hosts come from one of Ansible's formats.
+    pub(crate) fn is_from_ansible(&self) -> bool {
+        !self.layers.listed.is_empty()
+    }
+
+    /// Where a node is reached: its `address`, or else its name.
+    pub(crate) fn address<'a>(&'a self, node: &'a NodeName) -> &'a str {
+        let address = self.node(node.as_str()).and_then(|it| it.address.as_deref());
+        address.unwrap_or(node.as_str())
+    }
+
+    /// Whether a group has its own value for a constant, so that `$name` depends on the node.
+    pub(crate) fn is_overridden(&self, name: &str) -> bool {
+        self.layers.overridden.contains(name)
     }
 
     /// The spelling and the value of a number that some node has in other digits than its file writes.

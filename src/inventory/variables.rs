@@ -15,6 +15,9 @@ pub(crate) fn keep_variables_shared() {
     FILLS_NODES.store(false, Ordering::Relaxed);
 }
 
+/// The name under which a layer has the path of an encrypted file that was left out. No file can set such a name.
+pub(super) const UNREAD_VAULT: &str = "ansible_ unread file";
+
 /// Ends the name that gives a variable as its file writes it. No runbook can write such a name.
 const AS_WRITTEN: &str = " as written";
 
@@ -49,6 +52,8 @@ pub(super) struct Layer {
     pub system: Option<String>,
     /// Numbers that the file writes in other digits, by their [`written_name`].
     pub spellings: BTreeMap<String, String>,
+    /// As JSON, for templates: each value that is no plain text, and those that begin with `ansible_`.
+    pub typed: BTreeMap<String, String>,
 }
 
 impl Layer {
@@ -73,6 +78,12 @@ pub(super) struct Layers {
     withheld: BTreeSet<String>,
     /// For the [`written_name`] of each number that some node has in other digits: a spelling and its value.
     pub respelled: BTreeMap<String, (String, String)>,
+    /// The constants that are no text, as JSON.
+    pub typed_constants: BTreeMap<String, String>,
+    /// The constants to which a `[variables.GROUP]` gives another value.
+    pub overridden: BTreeSet<String>,
+    /// The hosts of each group of an Ansible inventory, in its order.
+    pub listed: BTreeMap<String, Vec<NodeName>>,
     /// Whether the nodes have their own copies.
     is_copied: bool,
 }
@@ -107,7 +118,11 @@ impl Layers {
 
     /// Returns the number of the layer, unless it is empty.
     pub fn add(&mut self, layer: Layer) -> Option<usize> {
-        if layer.values.is_empty() && layer.unreadable.is_empty() && layer.system.is_none() {
+        if layer.values.is_empty()
+            && layer.unreadable.is_empty()
+            && layer.typed.is_empty()
+            && layer.system.is_none()
+        {
             return None;
         }
         self.layers.push(layer);
@@ -118,6 +133,16 @@ impl Layers {
     pub fn apply(&mut self, layer: usize, node: &NodeName) {
         self.is_copied = false;
         self.stacks.entry(node.clone()).or_default().push(layer);
+    }
+
+    /// The same, but below the layers that are the host's own.
+    pub fn apply_below_host(&mut self, layer: usize, node: &NodeName) {
+        self.is_copied = false;
+        let stack = self.stacks.entry(node.clone()).or_default();
+        let own = stack
+            .iter()
+            .position(|it| self.layers[*it].owner == node.as_str());
+        stack.insert(own.unwrap_or(stack.len()), layer);
     }
 
     /// Finds the names in use. Call it after the last [`Layers::apply`].
@@ -192,6 +217,17 @@ impl Layers {
             Assigned::Text(text) => Some(layer.spellings.get(name).unwrap_or(text)),
             _ => None,
         }
+    }
+
+    /// The literal value of one of these variables of Ansible's own.
+    pub fn unreadable(&self, node: &NodeName, names: &[&str]) -> Option<&str> {
+        let mut layers = self.stack(node).iter().rev().map(|it| &self.layers[*it]);
+        let layer = layers.find(|it| names.iter().any(|name| it.typed.contains_key(*name)))?;
+        let found = layer
+            .unreadable
+            .iter()
+            .find(|(name, _)| names.contains(&name.as_str()));
+        found.map(|(_, text)| text.as_str())
     }
 
     pub fn names(&self) -> impl Iterator<Item = &str> {

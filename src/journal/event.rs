@@ -154,6 +154,9 @@ pub enum EventKind<S = Span> {
         /// The body on this node.
         #[serde(default)]
         path: StepPath,
+        /// Whether the block has changed anything. Only a runbook with `copy`, `template` or `install` tells.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        changed: Option<bool>,
         /// How.
         #[serde(flatten)]
         result: StepResult<S>,

@@ -162,7 +162,7 @@ impl<S> EventKind<S> {
             RunStarted { cluster, simulated, dry_run, runbook, steps }
             NodesChosen { nodes, mode, left_out; place by of_place }
             NodeStarted { step, node, path }
-            NodeEnded { step, node, path; result by of_result }
+            NodeEnded { step, node, path, changed; result by of_result }
             StepStarted { what, command; place by of_place }
             StepEnded { what, status, output, errors, took; place by of_place, result by of_result }
             HeldBack { what, command; place by of_place }
@@ -223,6 +223,7 @@ mod tests {
             took: Duration::from_millis(1_234),
         };
         let node_ended = |result| EventKind::NodeEnded {
+            changed: None,
             step: StepId(0),
             node: "n1".into(),
             path: StepPath::read("on mds_nodes\n@node1"),

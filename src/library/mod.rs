@@ -13,6 +13,7 @@ mod daemon;
 mod declared;
 mod error;
 mod host;
+mod jinja;
 mod json;
 mod list;
 mod lock;
@@ -45,6 +46,7 @@ pub(crate) use host::{
     AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostChanges, HostState,
     READS_HOST, RestartedUnit, Watch,
 };
+pub(crate) use jinja::{RenderError, render};
 pub(crate) use lock::{
     LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file,
 };

@@ -157,6 +157,7 @@ impl Walker<'_> {
                 .to_owned();
         }
         let mut typed = Line::new(&text, as_root);
+        typed.user.clone_from(&line.user);
         if is_own || line.shell != Shell::Sh {
             // A measured value is a plain word to the shell.
             match &call.command.node {
@@ -195,8 +196,27 @@ impl Walker<'_> {
         Content::Command(line)
     }
 
-    /// The lines for a `copy`. `scope` is that of the verb's body.
-    pub fn write_copy(&mut self, scope: &Scope) -> Vec<Item> {
+    /// The lines for a `template`. `scope` is that of the verb's body.
+    pub fn write_template(&mut self, caller: &Scope, scope: &Scope) -> Vec<Item> {
+        let has_secret = |text: &String| self.plan.secrets().any(|it| text.contains(it.reveal()));
+        let text = crate::plan::render_template(self.plan, &caller.frame, &scope.frame).ok();
+        match text.filter(|it| !self.plan.inventory.secrets().occur_in(it) && !has_secret(it)) {
+            Some(text) => {
+                // On one line, no part of the text can end a comment or the listing.
+                let line = text.replace('\\', "\\\\").replace('\n', "\\n");
+                self.write_copy(scope, Some(&format!("printf %b {} | ", quote(&line))))
+            }
+            None => {
+                let advice = "by hand: render the template for this host into the file `rendered`; it needs a secret or a measured value";
+                let mut items = vec![Item::new(self.step, Content::Comment(advice.to_owned()))];
+                items.extend(self.write_copy(scope, Some("cat rendered | ")));
+                items
+            }
+        }
+    }
+
+    /// The lines for a `copy`. `scope` is that of the verb's body, and `rendered` a pipe in place of its file.
+    pub fn write_copy(&mut self, scope: &Scope, rendered: Option<&str>) -> Vec<Item> {
         let words = self.words;
         let operands = words.copy_operands(scope, |it| {
             let is_local = matches!(&it.node, Expression::Variable(it) if it.name.node == "file");
@@ -216,7 +236,11 @@ impl Walker<'_> {
             .resolver
             .stand_in(scope, text.clone(), Default::default(), None);
         let mut line = self.line_on(scope, &text, sent.runs_as_root(scope.is_root()));
-        line.read_from(&operands.file);
+        line.user.clone_from(&scope.frame.user);
+        match rendered {
+            Some(source) => line.before.push_str(source),
+            None => line.read_from(&operands.file),
+        }
         let as_root = sent.runs_as_root(scope.is_root());
         let item = |content| Item::new(self.step, content);
         if operands.is_folder {
@@ -229,7 +253,9 @@ impl Walker<'_> {
         // Beside its target, a backup could be read as configuration.
         let with_backup = |text: String| {
             let text = format!("b=~/backup$(echo {target} | tr / _) && {text}");
-            item(Content::Command(self.line_on(scope, &text, as_root)))
+            let mut line = self.line_on(scope, &text, as_root);
+            line.user.clone_from(&scope.frame.user);
+            item(Content::Command(line))
         };
         let restore = with_backup(format!(
             "if test -e \"$b\"; then cp -p \"$b\" {target}; else rm {target}; fi"

@@ -142,7 +142,7 @@ impl<'p> Walker<'p> {
                     OnOption::Tolerating(count) => {
                         title += &format!("; {} may fail", self.words.message(scope, count))
                     }
-                    OnOption::AsRoot => {}
+                    OnOption::As(_) => {}
                     OnOption::Last(fact) => {
                         title += &format!("; {} goes last", english.name(fact));
                         let last = Spanned::new(Expression::Name(fact.node.clone()), fact.span);

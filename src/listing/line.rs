@@ -1,5 +1,7 @@
 //! One command, as it is typed on the operator's machine.
 
+use std::sync::Arc;
+
 use super::quoting::{SHELL_WORD, expand_marks, is_plain, map_text, mark, needs_escapes, quote_word};
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::preview::Hosts;
@@ -43,6 +45,8 @@ pub(super) enum Target {
 pub(super) struct Line {
     pub command: String,
     as_root: bool,
+    /// The user that `sudo` becomes, unless it is root.
+    pub user: Option<Arc<str>>,
     needs_bash: bool,
     pub target: Target,
     /// The pipe before `ssh`, and the redirections after it.
@@ -141,16 +145,17 @@ impl Line {
     }
 
     /// The shell that the command needs inside that of the login, and the command.
-    fn remote(&self) -> (Option<&'static str>, String) {
+    fn remote(&self) -> (Option<String>, String) {
         let command = self.command.clone();
         // `sudo` passes no variable on.
         let sets_variable = command.split(' ').next().is_some_and(|it| it.contains('='));
+        let user = self.user.as_ref().map_or(String::new(), |it| format!(" -u {it}"));
         match (self.as_root, self.needs_bash) {
             (false, false) => (None, command),
-            (false, true) => (Some("bash"), command),
-            (true, false) if is_plain(&command) && !sets_variable => (None, format!("sudo {command}")),
-            (true, false) => (Some("sudo -n sh"), command),
-            (true, true) => (Some("sudo -n bash"), command),
+            (false, true) => (Some("bash".to_owned()), command),
+            (true, false) if is_plain(&command) && !sets_variable => (None, format!("sudo{user} {command}")),
+            (true, false) => (Some(format!("sudo -n{user} sh")), command),
+            (true, true) => (Some(format!("sudo -n{user} bash")), command),
         }
     }
 
@@ -172,7 +177,7 @@ impl Line {
             }
             // In the operator's own shell, a `cd` or `export` would outlast its step.
             Target::Host(_) | Target::Local => {
-                return format!("{} -c {}", shell.unwrap_or("sh"), quote_word(&command));
+                return format!("{} -c {}", shell.as_deref().unwrap_or("sh"), quote_word(&command));
             }
         };
         match shell {

@@ -553,7 +553,8 @@ impl<'p> Walker<'p> {
             let outer = std::mem::replace(&mut self.variables.bindings, bindings.clone());
             let is_of_files = program.origin(verb.span) == Origin::FILES;
             items.extend(match verb.name.as_str() {
-                "copy" if is_of_files => self.write_copy(inner),
+                "copy" if is_of_files => self.write_copy(inner, None),
+                "template" if is_of_files => self.write_template(scope, inner),
                 _ if program.is_check_verb(verb, ON_FIRST_RETURN) => {
                     self.titled("only for the first host", body)
                 }

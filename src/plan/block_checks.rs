@@ -151,6 +151,12 @@ impl OnStep {
     /// `losing $node` compare every host themselves.
     pub(crate) fn compares_each_host(&self, plan: &Plan) -> bool {
         let program = &plan.program;
+        let installs = |step: &Step| {
+            let install = program.verb("packages", "install");
+            install.is_some_and(|it| {
+                program.sets_changed(it) && it.body.iter().any(|it| it.span.holds(step.span))
+            })
+        };
         let is_exempt = |step: &Step| match &step.kind {
             StepKind::Command(call) => {
                 (!call.wants_canary() && program.is_users_text(step.span))
@@ -158,7 +164,8 @@ impl OnStep {
                     || program.impact_of(call, &plan.arguments).takes_host_down
             }
             StepKind::Service(call) => !call.arguments.wants_canary(),
-            StepKind::Losing(services, _) => services.names_whole_host(),
+            // `install` takes a host out only if a package is missing.
+            StepKind::Losing(services, _) => services.names_whole_host() && !installs(step),
             StepKind::Reboot(_) | StepKind::Leave(..) | StepKind::Manual { .. } | StepKind::Outage { .. } => {
                 true
             }

@@ -117,6 +117,7 @@ fn lay_out(
         hooks,
         step_count,
         is_folder: |_| false,
+        read_file: |_| Err(std::io::ErrorKind::NotFound.into()),
     })
 }
 
@@ -261,6 +262,7 @@ impl Plan {
         let plan = lay_out(self.program.clone(), inventory, arguments, true);
         Plan {
             is_folder: self.is_folder,
+            read_file: self.read_file,
             ..plan.unwrap_or_else(|_| self.clone())
         }
     }

@@ -17,6 +17,7 @@ pub(crate) mod resolve;
 mod service_target;
 mod step;
 mod take_out;
+mod template;
 mod unit_owners;
 mod watched;
 
@@ -31,4 +32,5 @@ pub(crate) use service_target::{INHIBITOR_PATIENCE, STATUS_GRACE, ServiceTarget,
 pub use step::Plan;
 pub(crate) use step::{Hooks, OnStep, REBOOT_EVERY, SHORTEST_SECRET, Step, StepId, StepKind, steps_within};
 pub(crate) use take_out::{is_take_out, leaving_verbs};
+pub(crate) use template::{find_template_fault, render_template};
 pub(crate) use unit_owners::{INSTALLATION, bypass_by_unit};

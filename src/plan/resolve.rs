@@ -74,7 +74,8 @@ impl Scope {
             None => self.clone(),
         };
         inner.frame.place = node.cloned().map(ExecutionTarget::Node).unwrap_or_default();
-        inner.as_root |= on.options.iter().any(|it| it.node == OnOption::AsRoot);
+        inner.as_root |= OnOption::user(&on.options).is_some();
+        inner.frame.switch_user(OnOption::user(&on.options));
         inner
     }
 
@@ -444,7 +445,7 @@ impl<'p> Resolver<'p> {
         let bound = self.evaluate(scope, |it, frame| {
             it.bind_in_module(frame, &verb.module, &verb.parameters, arguments, verb.span)
         });
-        let mut inner = scope.in_frame(Frame::fresh(&verb.module, scope.frame.place.clone()));
+        let mut inner = scope.in_frame(scope.frame.calling(&verb.module));
         let mut parts = Vec::new();
         for (index, parameter) in verb.parameters.iter().enumerate() {
             let written = arguments.of_parameter(&parameter.name, index);

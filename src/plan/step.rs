@@ -1,4 +1,5 @@
 use std::collections::{BTreeSet, HashMap};
+use std::path::Path;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -32,6 +33,8 @@ pub struct Plan {
     pub step_count: u32,
     /// Whether a path of this machine is a folder; whoever knows the machine puts it in.
     pub is_folder: fn(&str) -> bool,
+    /// The same for the text of a file.
+    pub read_file: fn(&Path) -> std::io::Result<String>,
 }
 
 /// The first step that acts, and whether any takes a member away outside an outage.
@@ -72,6 +75,7 @@ impl Plan {
             hooks: HashMap::new(),
             step_count: 0,
             is_folder: |_| false,
+            read_file: |_| Err(std::io::ErrorKind::NotFound.into()),
         }
     }
 

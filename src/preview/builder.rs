@@ -389,6 +389,11 @@ impl<'p> PreviewBuilder<'p> {
         let perhaps = |title| block(title, When::Perhaps, self.steps(body));
         let after_failure = |title, items| block(title, When::AfterFailure, items);
         match (&step.kind, role) {
+            (StepKind::Verb { verb, .. }, _) if program.is_template(verb) => {
+                let mut items = vec![remark("renders the template for this node")];
+                items.extend(self.copy(scope));
+                items
+            }
             // A copy is shown as one command, without the cleanup that it leaves to its caller.
             (StepKind::Verb { verb, .. }, _)
                 if program.origin(verb.span) == Origin::FILES && verb.name == "copy" =>

@@ -7,7 +7,7 @@ use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
 use crate::syntax::{CommandCall, Expression, Variable};
-use crate::value::{Value, as_root_text, quote};
+use crate::value::{Value, quote};
 
 impl From<&Command> for PreviewItem {
     fn from(command: &Command) -> PreviewItem {
@@ -17,7 +17,7 @@ impl From<&Command> for PreviewItem {
 
 fn with_sudo(command: &Command) -> String {
     match command.as_root {
-        true => as_root_text(command.line.as_str()),
+        true => command.line.with_sudo(command.line.as_str()),
         false => command.line.as_str().to_owned(),
     }
 }

@@ -411,9 +411,7 @@ impl Project {
             .program
             .clone()
             .expect("only a script that checks is laid out");
-        let mut plan = build_plan(program, self.inventory.clone(), given)?;
-        plan.is_folder = |path| Path::new(path).is_dir();
-        Ok(plan)
+        build_plan(program, self.inventory.clone(), given).map(with_local_files)
     }
 
     /// Draws a single finding, with the place in the script.
@@ -488,4 +486,13 @@ fn draw_problems(problems: &Problems, sources: &SourceMap, style: Style) -> Stri
         text.push_str(&format!("\n… and {left} more findings; fix these first\n"));
     }
     text
+}
+
+/// Lets a plan look at the files of this machine.
+pub(crate) fn with_local_files(plan: Plan) -> Plan {
+    Plan {
+        is_folder: |path| Path::new(path).is_dir(),
+        read_file: crate::transport::read_local_file,
+        ..plan
+    }
 }

@@ -1,40 +1,28 @@
-//! Verbs that a script can call without a `use` line.
+//! Verbs and guards that a script can call without a `use` line.
 
 use crate::check::Module;
-use crate::syntax::{Declaration, Script, Statement, VerbCall, find_all};
+use crate::check::conventions::{called_words, declared_words};
+use crate::syntax::Script;
 
-/// Standard modules that a script has by itself if it calls one of these verbs.
-pub(super) const IMPLIED_VERBS: [(&str, &[&str]); 2] = [("files", &["copy", "fetch"]), ("base", &["pause"])];
-
-/// Whether a script needs such a module, and has none that declares the same verbs.
+/// Whether a script needs such a module: it calls one of these words, and nothing else declares that.
 ///
 /// Without a call it is left out: a run that was begun before there was this module is resumed with the modules that it
 /// had. The lines of a session come later, so its empty text needs `files`.
 pub(super) fn is_wanted(
-    (name, verbs): (&str, &[&str]),
+    (name, words): (&str, &[&str]),
     text: &str,
     script: &Script,
     modules: &[Module],
 ) -> bool {
-    let calls = |script: &Script| {
-        find_all::<VerbCall>(&script.statements)
+    let own = || {
+        modules
             .iter()
-            .any(|call| verbs.contains(&call.name.node.as_str()))
+            .filter(|it| !it.is_built_in)
+            .map(|it| &*it.script)
+            .chain([script])
     };
-    let is_taken = |module: &Module| module.name == name || declares(&module.script, verbs);
-    let is_called = || calls(script) || modules.iter().any(|module| calls(&module.script));
-    !modules.iter().any(is_taken)
-        && match name {
-            "files" => text.is_empty() || is_called(),
-            _ => is_called() && !declares(script, verbs),
-        }
-}
-
-fn declares(script: &Script, verbs: &[&str]) -> bool {
-    script.statements.iter().any(|statement| match &statement.node {
-        Statement::Declaration(declaration) => {
-            matches!(&**declaration, Declaration::Verb(verb) if verbs.contains(&verb.name.node.as_str()))
-        }
-        _ => false,
-    })
+    let all = modules.iter().map(|it| &*it.script).chain([script]);
+    let is_free = |word: &str| words.contains(&word) && !own().flat_map(declared_words).any(|it| it == word);
+    !modules.iter().any(|it| it.name == name)
+        && ((name == "files" && text.is_empty()) || all.flat_map(called_words).any(is_free))
 }

@@ -3,9 +3,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::ProjectError;
-use super::implied_verbs::{IMPLIED_VERBS, is_wanted};
+use super::implied_verbs::is_wanted;
 use super::read::{in_any_case, read_text};
 use super::standard::StandardModule;
+use crate::check::conventions::IMPLIED_BY;
 use crate::check::{Module, Use, UseError, find_uses, is_setting_statement};
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, nearest};
 use crate::inventory::DeclaredService;
@@ -124,7 +125,7 @@ pub(crate) fn load_script(
             loader.use_declared(service, name.as_deref());
         }
     }
-    for (module, verbs) in IMPLIED_VERBS {
+    for (module, verbs) in IMPLIED_BY {
         if name.as_deref() != Some(module) && is_wanted((module, verbs), text, &script, &loader.modules) {
             loader.use_standard(module, BTreeMap::new(), Span::default());
         }

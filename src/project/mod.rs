@@ -1,5 +1,6 @@
 //! Finds, loads, checks and plans a runbook with its modules and inventory. `driver` runs it.
 
+mod ansible_config;
 mod default_cluster;
 mod documenting;
 mod editing;
@@ -26,6 +27,7 @@ pub(crate) mod unguarded;
 pub(crate) use editing::write_module;
 pub use error::ProjectError;
 pub use facade::Project;
+pub(crate) use facade::with_local_files;
 pub(crate) use given::ValueFiles;
 pub(crate) use limit::limit_of_remaining;
 pub use limit::read_limit;

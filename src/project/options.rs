@@ -1,6 +1,7 @@
 use std::path::{Path, PathBuf};
 
 use super::ProjectError;
+use super::ansible_config::AnsibleConfig;
 use super::read::{or_shipped, read_text};
 use super::surroundings::Machine;
 use crate::inventory::{Inventory, NodeName, NodeSet, read_inventory, read_inventory_at};
@@ -23,7 +24,7 @@ pub enum InventoryChoice {
     Hosts(NodeSet),
     /// Two clusters (`-i FILE --sim FILE`), which is refused.
     Two,
-    /// `$QUORATE_INVENTORY`, `./cluster.toml` or the machine's own.
+    /// `$QUORATE_INVENTORY`, `./cluster.toml`, the machine's own, or that of `ansible.cfg`.
     Found,
     /// The same; if there is none, the simulated cluster.
     FoundOrSimulated,
@@ -62,7 +63,10 @@ pub(crate) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, Proje
                 "-i and --sim=CLUSTER each describe a cluster; give only one, or use -i with a plain --sim";
             return Err(ProjectError::Given(why.to_owned()));
         }
-        InventoryChoice::Found | InventoryChoice::FoundOrSimulated => find_inventory(),
+        InventoryChoice::Found | InventoryChoice::FoundOrSimulated => match find_own_inventory() {
+            Some(file) => Some(file),
+            None => find_ansible_inventory()?,
+        },
     };
     let Some(path) = file else {
         return match choice {
@@ -104,10 +108,24 @@ fn read_file(path: &Path) -> Result<Inventory, ProjectError> {
         let (name, text) = read_text(path)?;
         return Ok(read_inventory(&name, &text)?);
     };
-    Ok(read_inventory_at(written, &Machine)?)
+    let mut inventory = read_inventory_at(written, &Machine)?;
+    if inventory.is_from_ansible()
+        && let Some(config) = AnsibleConfig::find()?
+    {
+        config.apply_to(&mut inventory)?;
+    }
+    Ok(inventory)
 }
 
 pub(crate) fn find_inventory() -> Option<PathBuf> {
+    find_own_inventory().or_else(|| find_ansible_inventory().ok()?)
+}
+
+fn find_ansible_inventory() -> Result<Option<PathBuf>, ProjectError> {
+    AnsibleConfig::find()?.map_or(Ok(None), |it| it.inventory())
+}
+
+fn find_own_inventory() -> Option<PathBuf> {
     // An empty variable is as good as none, as it is for other tools.
     let named = std::env::var_os("QUORATE_INVENTORY").filter(|path| !path.is_empty());
     named.map(PathBuf::from).or_else(|| {

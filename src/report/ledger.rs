@@ -162,6 +162,8 @@ pub struct Ledger {
     pub owed: Vec<OwedLedger>,
     /// For each host whose block has failed after a change: whether that was rolled back, and whether it serves.
     pub host_states: BTreeMap<NodeName, String>,
+    /// Whether each host that is done has changed, if the runbook tells.
+    pub changed: BTreeMap<NodeName, bool>,
     /// What went wrong worst.
     pub failure: Option<RunFailure>,
     /// Whether the last question was not answered.
@@ -300,8 +302,15 @@ impl Ledger {
                 }
             }
             EventKind::NodeEnded {
-                step, node, result, ..
+                step,
+                node,
+                result,
+                changed,
+                ..
             } => {
+                if let (Some(changed), StepResult::Done) = (changed, result) {
+                    *self.changed.entry(node.clone()).or_default() |= changed;
+                }
                 if let Some(set) = self.open_set(*step, node) {
                     set.states.insert(node.clone(), state_of(result));
                 }

@@ -99,6 +99,7 @@ fn describe_call(call: &str) -> String {
     let stem = match verb {
         "auth" => "authenticat",
         "rm" => "remov",
+        "template" => "render",
         "free" => verb,
         _ => verb.trim_end_matches('e'),
     };

@@ -97,8 +97,14 @@ fn headline(ledger: &Ledger, paint: Paint) -> String {
         }
         _ => String::new(),
     };
+    let changed = ledger.changed.values().filter(|it| **it).count();
+    let counts = match (ledger.changed.len() - changed, ledger.dry_run) {
+        _ if ledger.changed.is_empty() || ledger.exit_code != Some(0) => String::new(),
+        (unchanged, true) => format!("; {changed} would change, {unchanged} would not"),
+        (unchanged, false) => format!("; {changed} changed, {unchanged} unchanged"),
+    };
     format!(
-        "{}{title}: {ending} after {}{aside}",
+        "{}{title}: {ending} after {}{counts}{aside}",
         paint.strong(&cluster),
         write_length(ledger.took)
     )

@@ -3,6 +3,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::change::log::note_acting;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
@@ -17,7 +18,7 @@ use crate::plan::{ServiceTarget, Step, describe_step};
 use crate::shell::{OPEN_OUTPUT_MARK, OrderKind, read_orders, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
-use crate::value::{CommandLine, Transfer, Type, Value};
+use crate::value::{CommandLine, Secret, Transfer, Type, Value};
 
 /// How long `run` and service commands may take unless told.
 pub(super) const ACT_LIMIT: Duration = Duration::from_secs(300);
@@ -270,6 +271,10 @@ impl Executor<'_> {
             }
             act.input = Some(secret.into());
         }
+        // `copy` asks this machine for the hash of its file. That probe reads a rendered text instead, after a first line.
+        if let (Some(rendered), ExecutionTarget::Local) = (&context.rendered, &context.frame.place) {
+            act.input = Some(Secret::new(format!("rendered\n{}", rendered.reveal())).into());
+        }
         if call.has_local_file() {
             Box::pin(self.attach_files(context, call, &mut act)).await?;
         }
@@ -331,6 +336,9 @@ impl Executor<'_> {
                 .compare_before_change(context, act.command.as_str(), effect)
                 .await?;
             self.opening_guards().pass_change(context);
+            if act.purpose == Purpose::Act {
+                note_acting(self, context);
+            }
             if self.is_dry_run() {
                 self.state.borrow_mut().held_back = true;
                 self.record(EventKind::HeldBack {

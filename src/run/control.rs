@@ -134,7 +134,9 @@ impl Executor<'_> {
         otherwise: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        let truth = if self.has_held_back() && !is_constant(condition) {
+        let is_known =
+            is_constant(condition) || self.plan.program.asks_changed(&context.frame.module, condition);
+        let truth = if self.has_held_back() && !is_known {
             Truth::Unknown("unknown in a dry run".into())
         } else {
             self.truth_or_assume(context, condition, (body, otherwise))

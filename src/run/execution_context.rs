@@ -10,10 +10,11 @@ use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
 use crate::journal::{RunFailure, RunFailureKind, StepPlace};
+use crate::library::RenderError;
 use crate::plan::{ServiceTarget, Step, StepId};
 use crate::syntax::{Tree, Variable, find_all};
 use crate::transport::StepPath;
-use crate::value::Value;
+use crate::value::{Secret, Value};
 
 /// The number of a body in hand: of an `on`, on one node.
 pub(super) type BodyId = u64;
@@ -79,6 +80,8 @@ pub(super) struct ExecutionContext {
     pub opening_value: Option<Rc<OpeningValue>>,
     /// The last `let` since a change, if a person may ask for a `retry`.
     pub recent_value: Option<Rc<OpeningValue>>,
+    /// Inside `template`: what `copy` sends in place of its file.
+    pub rendered: Option<Secret>,
     /// In a simulation: what is noted about the replies of the current measurement.
     pub replies: Option<Rc<Replies>>,
 }
@@ -132,6 +135,15 @@ impl ExecutionContext {
             at: self.span,
             node: self.node().cloned(),
         }))
+    }
+
+    pub fn fail_to_render(&self, error: RenderError) -> Interrupt {
+        match error {
+            RenderError::Faulty(why, Some(help)) => self.fail(RunFailureKind::Failed, why).with_help(help),
+            RenderError::Faulty(why, None) | RenderError::Unreadable(why) | RenderError::Unmeasured(why) => {
+                self.fail(RunFailureKind::Failed, why)
+            }
+        }
     }
 
     /// The same place in a fresh frame: the body of a verb or hook.

@@ -26,7 +26,7 @@ use crate::evaluate::{ExecutionTarget, Frame, Memo};
 use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::messages;
-use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step};
+use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step, find_template_fault};
 use crate::syntax::{SimpleWord, Written};
 use crate::transport::{Decision, Io, StepPath};
 use crate::value::Value;
@@ -70,6 +70,8 @@ pub(super) struct Executor<'w> {
     pub cursor: Option<CacheCursor<'w>>,
     /// Whether this is a whole runbook and not a line of a session: what it has stopped must run at its end.
     pub is_runbook: bool,
+    /// Whether the runbook has a step that changes a host only if it differs.
+    pub counts_changes: bool,
     /// In a simulation: the last step in which an expression had no value.
     pub unevaluated: Cell<Option<StepPath>>,
 }
@@ -108,6 +110,9 @@ impl<'w> Executor<'w> {
             out: OutState::default(),
             cursor: None,
             is_runbook: false,
+            counts_changes: plan
+                .all_steps()
+                .any(|it| matches!(&it.kind, StepKind::Verb { verb, .. } if plan.program.sets_changed(verb))),
             unevaluated: Cell::new(None),
         }
     }
@@ -126,6 +131,11 @@ impl Executor<'_> {
         };
         self.spare_own_machine(&context)?;
         self.check_limit(&context)?;
+        let resolve = || self.resolver().resolve(self.scope(&context), &self.plan.steps);
+        let fault = self.cached("templates", || find_template_fault(self.plan, resolve));
+        if let Some((span, error)) = fault.filter(|_| !self.is_history(&context)) {
+            return Err(ExecutionContext { span, ..context }.fail_to_render(error));
+        }
         self.gate().check_before_start(&context).await?;
         let cleanups = Cleanups::default();
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;
@@ -384,6 +394,11 @@ impl Executor<'_> {
             }
             StepKind::Try(body, otherwise) => self.try_else(context, body, otherwise, cleanups).await,
             StepKind::If(condition, body, otherwise) => {
+                if self.plan.program.asks_changed(&context.frame.module, condition)
+                    && let Some(change) = HostChange::of(self, context)
+                {
+                    *context = Box::pin(change.drain_after_change()).await?;
+                }
                 self.branch(context, condition, body, otherwise, cleanups).await
             }
             StepKind::For(name, list, body) => {

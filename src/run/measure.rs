@@ -6,9 +6,11 @@ use std::time::Duration;
 use futures_util::stream::{self, StreamExt};
 
 use super::act::PROBE_LIMIT;
+use super::change::HostChange;
 use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
+use crate::check::conventions::CHANGED_PROBE;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{
     Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
@@ -291,6 +293,14 @@ impl Executor<'_> {
             && self.gate().absent().hosts().contains(node)
         {
             return Reply::Silent(crate::messages::taken_out(node));
+        }
+        if ask.command.as_str() == CHANGED_PROBE {
+            let has_changed = HostChange::of(self, context).is_some_and(|it| it.has_changed_files());
+            return Reply::Ran {
+                status: 0,
+                output: Value::Bool(has_changed).to_string(),
+                errors: String::new(),
+            };
         }
         let request = Request {
             node: ask.node.clone(),

@@ -8,7 +8,6 @@ use crate::journal::OwedCommand;
 use crate::plan::resolve::{Command, Part, Resolved, Resolver, Role, Scope};
 use crate::plan::{OnStep, ServiceTarget, Step, StepKind, describe_step};
 use crate::syntax::ServiceAction;
-use crate::value::as_root_text;
 
 impl Executor<'_> {
     pub(super) fn resolver(&self) -> Resolver<'_> {
@@ -71,7 +70,7 @@ fn owed(node: Option<&NodeName>, command: String) -> OwedCommand {
 
 fn command_text(command: &Command) -> String {
     match command.as_root {
-        true => as_root_text(&command.line.to_string()),
+        true => command.line.with_sudo(&command.line.to_string()),
         false => command.line.to_string(),
     }
 }

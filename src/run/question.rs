@@ -123,6 +123,7 @@ impl Executor<'_> {
         text: &Written,
         rehearsed_as: Option<&Written>,
     ) -> StepOutcome {
+        super::change::log::note_acting(self, context);
         let text = self.shown(context, text).await?;
         let rehearsed_as = match rehearsed_as {
             Some(written) => Some(

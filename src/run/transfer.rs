@@ -37,7 +37,12 @@ impl Executor<'_> {
             .await
         };
         if let Some(Value::Path(path)) = named("input-file", Type::Path).await? {
-            act.input = Some(Input::of_file(&path));
+            act.input = Some(
+                context
+                    .rendered
+                    .clone()
+                    .map_or_else(|| Input::of_file(&path), Input::from),
+            );
             if let Some(Value::Text(names)) = named("only", Type::String).await? {
                 act.command.transfer = read_names(&names).map(|names| Arc::new(Transfer::Only(names)));
             }

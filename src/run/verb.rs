@@ -4,6 +4,7 @@ use std::sync::Arc;
 use tokio::sync::MutexGuard;
 use tokio::task::unconstrained;
 
+use super::change::HostChange;
 use super::cleanup::{Cleanups, Lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
@@ -15,11 +16,12 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind};
+use crate::library::RenderError;
 use crate::messages;
-use crate::plan::{ServiceTarget, Step};
+use crate::plan::{ServiceTarget, Step, render_template};
 use crate::syntax::{Arguments, Expression};
 use crate::transport::{Question, QuestionKind};
-use crate::value::{Type, Value};
+use crate::value::{Secret, Type, Value};
 
 impl Executor<'_> {
     /// A verb, in a fresh frame with its arguments.
@@ -77,7 +79,8 @@ impl Executor<'_> {
             };
             self.question(context, question).await?;
         }
-        let mut inner = context.fresh(&verb.module);
+        let mut inner = context.clone();
+        inner.frame = context.frame.calling(&verb.module);
         for (name, value) in bound {
             let value = WayBack(self).argument(context, verb, &name).unwrap_or(value);
             if let Value::Secret(secret) = &value {
@@ -87,6 +90,24 @@ impl Executor<'_> {
             if watching.is_assumed() {
                 inner = inner.with_assumed(&name, &watching);
             }
+        }
+        if self.plan.program.is_template(verb) {
+            inner.rendered = Some(match render_template(self.plan, &context.frame, &inner.frame) {
+                Ok(text) => Secret::new(text),
+                // The journal has what was sent, and the template may have been edited since.
+                Err(_) if self.is_history(context) => Secret::new(""),
+                Err(RenderError::Unmeasured(why)) if self.has_held_back() => {
+                    let (place, command) = (context.place(), None);
+                    self.record(EventKind::HeldBack {
+                        place,
+                        what: why,
+                        command,
+                    });
+                    HostChange::of(self, context).inspect(|it| it.note_file_change());
+                    return Ok(Value::text(""));
+                }
+                Err(error) => return Err(context.fail_to_render(error)),
+            });
         }
         let mut hosts = Vec::new();
         for membership in &verb.memberships {

@@ -79,19 +79,26 @@ impl SimulatedCluster {
     }
 }
 
+/// Whether a real host may have a file that the simulated one lacks.
+pub(super) fn is_unknown_file(world: &World, host: usize, path: &str) -> bool {
+    let is_modelled = MODELLED_FOLDERS.iter().any(|folder| path.starts_with(folder));
+    (!is_modelled || world.passed_over.mentions(path))
+        && !world.is_directory(host, path)
+        && world.read_file(host, path).is_none()
+}
+
 /// Whether a program that the simulator has asks about files, processes or space that only a real host has.
 pub(super) fn is_beyond_model(world: &World, host: usize, words: &[String]) -> bool {
     let Some((program, arguments)) = words.split_first() else {
         return false;
     };
-    let is_unknown_path = |path: &String| {
-        path.starts_with('/')
-            && !MODELLED_FOLDERS.iter().any(|folder| path.starts_with(folder))
-            && !world.is_directory(host, path)
-            && world.read_file(host, path).is_none()
-    };
+    let is_path = |word: &&String| !word.starts_with('-') && word.contains(['/', '.']);
     match program.as_str() {
-        "cat" | "test" | "[" | "mountpoint" => arguments.iter().any(is_unknown_path),
+        "cat" | "test" | "[" | "mountpoint" | "ls" | "stat" | "grep" | "head" | "tail" | "cp" | "mv"
+        | "rm" => arguments
+            .iter()
+            .filter(is_path)
+            .any(|it| is_unknown_file(world, host, it)),
         "pgrep" | "pidof" => arguments.last().is_some_and(|name| {
             let mut services = world.hosts.iter().flat_map(|host| host.services.keys());
             !services.any(|service| service.contains(name.as_str()))

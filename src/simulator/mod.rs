@@ -270,6 +270,7 @@ impl SimulatedCluster {
         }
         let shell = Shell {
             is_checked: request.command.shell == crate::value::Shell::Checked,
+            is_act: request.purpose == crate::transport::Purpose::Act,
             is_assumed: request.command.is_own.then(Rc::default),
             ..self.shell(host, deadline, false, boot_count)
         };
@@ -351,6 +352,7 @@ impl SimulatedCluster {
             has_cut_off: Rc::default(),
             course: Rc::default(),
             is_checked: false,
+            is_act: false,
             is_assumed: None,
         }
     }

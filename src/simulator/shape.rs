@@ -334,6 +334,7 @@ impl Shape {
             address: node
                 .address
                 .clone()
+                .filter(|it| inventory.find(it).as_ref() == Some(&node.name))
                 .or_else(|| node.aliases.first().cloned())
                 .or_else(|| Some(node.name.to_string())),
             ..NodeShape::default()

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::assumed::is_beyond_model;
+use super::assumed::{is_beyond_model, is_unknown_file};
 use super::model::Models;
 use super::task::{Progress, Task};
 use super::tools::transfers::{self, FILES};
@@ -47,6 +47,8 @@ pub(super) struct Shell {
     pub course: Rc<Course>,
     /// Whether a failure of any part fails a pipeline.
     pub is_checked: bool,
+    /// Whether the command is a `run`, and no question.
+    pub is_act: bool,
     /// For a user's command: whether its answer depends on something that is not simulated.
     pub is_assumed: Option<Rc<Cell<bool>>>,
 }
@@ -257,6 +259,9 @@ impl Shell {
                 };
                 match found {
                     Some(text) => result.output = text,
+                    None if self.is_assumed.is_some() && is_unknown_file(&world, self.host, path) => {
+                        self.assume()
+                    }
                     None => {
                         let why = format!("sh: {path}: No such file or directory\n");
                         return Ok(Outcome::of(1, String::new(), why));
@@ -352,10 +357,18 @@ impl Shell {
         let words = self
             .find_managed(&text, true)
             .unwrap_or_else(|| simple.words.clone());
-        if self.is_assumed.is_some() && is_beyond_model(&self.world.borrow(), self.host, &words) {
+        let is_unknown =
+            self.is_assumed.is_some() && is_beyond_model(&self.world.borrow(), self.host, &words);
+        if is_unknown {
             self.assume();
         }
+        // In a condition, "not there" lets a run try the steps that make the file.
+        let is_condition =
+            !self.is_act && ["test", "[", "mountpoint", "pgrep", "pidof"].contains(&words[0].as_str());
         let outcome = self.run_program(words, input).await?;
+        if is_unknown && outcome.status != 0 && !is_condition {
+            return Ok(self.pass_over(&text, true));
+        }
         if let Some(models) = self.models.as_ref().filter(|_| outcome.status == 0) {
             let words: Vec<&str> = simple.words.iter().map(String::as_str).collect();
             models.apply_side_effects(&mut self.world.borrow_mut(), self.host, &words);

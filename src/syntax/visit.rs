@@ -123,7 +123,7 @@ parts!(struct VerbCall: name, arguments);
 parts!(struct ServiceCall: action, arguments);
 parts!(struct On: any, each, nodes, mode, options, or_none, body);
 parts!(enum Mode: Serially, InParallel, InBatches(sizes), By(name));
-parts!(enum OnOption: Last(name), Tolerating(count), AtMost(count), AsRoot);
+parts!(enum OnOption: Last(name), Tolerating(count), AtMost(count), As(user));
 
 parts!(enum Expression:
     Literal(literal), Text(template), Word(word), Regex(pattern), Name(name), Variable(variable),

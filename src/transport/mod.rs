@@ -36,7 +36,7 @@ pub(crate) use clock::SteadyClock;
 pub use clock::SystemClock;
 pub(crate) use dry::DryTransport;
 pub use input::Input;
-pub(crate) use input::{PIPED_INPUT, in_home};
+pub(crate) use input::{PIPED_INPUT, in_home, read_local_file};
 pub use io::Io;
 pub(crate) use local::LocalTransport;
 pub use local::name_user;

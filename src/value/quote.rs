@@ -48,6 +48,8 @@ pub fn as_root_anywhere(command: &str) -> String {
 pub struct CommandLine {
     text: Arc<str>,
     pub(crate) privilege: Privilege,
+    /// The user that root becomes for it.
+    pub(crate) user: Option<Arc<str>>,
     pub(crate) kind: CommandKind,
     /// The services to observe while it runs, as arguments of the observer.
     pub(crate) observed: Option<Arc<str>>,
@@ -127,6 +129,7 @@ impl CommandLine {
         CommandLine {
             text: text.into(),
             privilege: Privilege::Login,
+            user: None,
             kind: CommandKind::Plain,
             observed: None,
             observes_host: false,
@@ -140,7 +143,20 @@ impl CommandLine {
     }
 
     pub(crate) fn with_privilege(self, privilege: Privilege) -> Self {
-        CommandLine { privilege, ..self }
+        let user = self.user.filter(|_| privilege != Privilege::Exempt);
+        CommandLine {
+            privilege,
+            user,
+            ..self
+        }
+    }
+
+    /// How a person would send `text`, its whole or its title, with sudo.
+    pub(crate) fn with_sudo(&self, text: &str) -> String {
+        match &self.user {
+            Some(user) => format!("sudo -n -u {user} sh -c {}", quote(text)),
+            None => as_root_text(text),
+        }
     }
 
     pub(crate) fn needs_root(&self) -> bool {

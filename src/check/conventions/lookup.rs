@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use super::{
-    BY_HAND, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE, WATCH, WORKS,
+    BY_HAND, CHANGED, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE,
+    WATCH, WORKS,
 };
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{Arguments, GuardCall, Test, Variable, find_all};
+use crate::syntax::{Arguments, Expression, GuardCall, Test, Variable, find_all};
 use crate::value::Type;
 
 impl Program {
@@ -53,6 +54,38 @@ impl Program {
         prefix: &str,
     ) -> Option<&Arc<VerbDefinition>> {
         self.leaving_verb(&service.module, &[prefix, &service.name].concat())
+    }
+
+    /// Whether a command belongs to `responds` or `listens`. Like the user's own, a simulation cannot know its answer.
+    pub(crate) fn asks_about_application(&self, at: Span) -> bool {
+        let holds_it = |name| {
+            self.guard("base", name)
+                .is_some_and(|it| it.body.iter().any(|it| it.span.holds(at)))
+        };
+        self.origin(at) == Origin::BASE && (holds_it("responds") || holds_it("listens"))
+    }
+
+    pub(crate) fn is_template(&self, verb: &VerbDefinition) -> bool {
+        verb.name == "template" && self.origin(verb.span) == Origin::FILES
+    }
+
+    /// Whether this is `copy`, `template` or `install`, which change a host only if it differs.
+    pub(crate) fn sets_changed(&self, verb: &VerbDefinition) -> bool {
+        matches!(
+            (self.origin(verb.span), verb.name.as_str()),
+            (Origin::FILES, "copy" | "template") | (Origin::PACKAGES, "install")
+        )
+    }
+
+    /// Whether a condition is just the fact `changed`.
+    pub(crate) fn asks_changed(&self, module: &str, condition: &Spanned<Expression>) -> bool {
+        match &condition.node {
+            Expression::Group(inner) => self.asks_changed(module, inner),
+            Expression::Name(name) if name == CHANGED => self
+                .fact(module, CHANGED)
+                .is_some_and(|it| self.origin(it.span) == Origin::FILES),
+            _ => false,
+        }
     }
 
     /// The `ready-to-leave` guards of all modules.

@@ -2,7 +2,7 @@
 
 mod lookup;
 
-use crate::syntax::Test;
+use crate::syntax::{Declaration, Expression, GuardCall, Script, Statement, Test, VerbCall, find_all};
 
 /// A guard: nothing is wrong with the system.
 pub(crate) const HEALTHY: &str = "healthy";
@@ -55,6 +55,15 @@ pub(crate) const ON_CHANGING_BLOCK: &str = "on-changing-block";
 pub(crate) const ON_FAILING_HOST: &str = "on-failing-host";
 /// This one is skipped once another host of the same `on` has passed it.
 pub(crate) const ON_FIRST_RETURN: &str = "on-first-return";
+/// A fact of `files`, and its probe, which the run itself answers.
+pub(crate) const CHANGED: &str = "changed";
+pub(crate) const CHANGED_PROBE: &str = "quorate-changed";
+/// Standard modules that a script has without a `use` line if it calls one of these verbs or guards.
+pub(crate) const IMPLIED_BY: [(&str, &[&str]); 3] = [
+    ("files", &["copy", "fetch", "template", "install"]),
+    ("packages", &["install"]),
+    ("base", &["pause", "responds", "listens"]),
+];
 /// Parameters that declare a service for one run, unless the runbook uses them itself.
 pub(crate) const WORKS: &str = "works";
 pub(crate) const WATCH: &str = "watch";
@@ -125,4 +134,52 @@ pub(crate) fn is_for_quorate(name: &str) -> bool {
     ];
     let prefixes = [ON_LEAVE, ON_HAND_OVER, ON_KEEP, BY_HAND, "simulated-", "detect-"];
     names.contains(&name) || prefixes.iter().any(|it| name.starts_with(it))
+}
+
+/// The names of the verbs and guards that a script calls.
+pub(crate) fn called_words(script: &Script) -> impl Iterator<Item = &str> {
+    let verbs = find_all::<VerbCall>(&script.statements)
+        .into_iter()
+        .map(|it| &it.name);
+    let guards = find_all::<GuardCall>(&script.statements)
+        .into_iter()
+        .map(|it| &it.name);
+    verbs.chain(guards).map(|it| it.node.as_str())
+}
+
+/// Whether an `if` or a `let` of a script takes `changed` for a truth.
+pub(crate) fn tests_changed(script: &Script) -> bool {
+    fn tests(condition: &Expression) -> bool {
+        match condition {
+            Expression::Group(inner) | Expression::Not(inner) => tests(&inner.node),
+            Expression::And(left, right) | Expression::Or(left, right) => {
+                tests(&left.node) || tests(&right.node)
+            }
+            Expression::Name(name) => name == CHANGED,
+            _ => false,
+        }
+    }
+    find_all::<Statement>(&script.statements)
+        .iter()
+        .any(|statement| match statement {
+            Statement::If { condition, .. } | Statement::Let { value: condition, .. } => {
+                tests(&condition.node)
+            }
+            _ => false,
+        })
+}
+
+/// The names of those that it declares.
+pub(crate) fn declared_words(script: &Script) -> impl Iterator<Item = &str> {
+    script
+        .statements
+        .iter()
+        .filter_map(|statement| match &statement.node {
+            Statement::Declaration(declaration) => match &**declaration {
+                Declaration::Verb(verb) => Some(verb.name.node.as_str()),
+                Declaration::Guard(guard) => Some(guard.name.node.as_str()),
+                _ => None,
+            },
+            _ => None,
+        })
 }

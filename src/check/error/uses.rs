@@ -100,7 +100,9 @@ pub enum UseError {
     #[error("the script is empty")]
     #[diagnostic(
         code(check::empty_script),
-        help("check that this is the right file; if it is, add a statement, such as `require quorum`")
+        help(
+            "check that this is the right file; of a Markdown page, quorate reads only the blocks that begin with ```quorate"
+        )
     )]
     EmptyScript {
         /// Its first byte.

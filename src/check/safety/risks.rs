@@ -22,7 +22,7 @@ impl SafetyAnalysis<'_, '_> {
             Statement::Service(call) => {
                 matches!(call.arguments.positional.first().map(|it| &it.node), Some(Expression::Word(word)) if word == "unit")
             }
-            Statement::Verb(call) => call.name.node == "copy",
+            Statement::Verb(call) => ["copy", "template"].contains(&call.name.node.as_str()),
             Statement::Reboot(_) => true,
             _ => false,
         };
@@ -50,6 +50,7 @@ impl SafetyAnalysis<'_, '_> {
                 format!("{} {}", call.action.node.word(), words(&call.arguments)),
             ),
             Statement::Reboot(_) => ("reboot", String::new()),
+            Statement::Verb(call) if call.name.node == "template" => ("copy", words(&call.arguments)),
             Statement::Verb(call) => (call.name.node.as_str(), words(&call.arguments)),
             _ => return Vec::new(),
         };

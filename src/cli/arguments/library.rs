@@ -7,7 +7,8 @@ use super::OutputFlags;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct NewFlags {
-    /// The runbook's name, in lowercase letters, digits and dashes; its file is NAME.runbook.
+    /// The runbook's name, in lowercase letters, digits and dashes; its file is NAME.runbook. With the word
+    /// `deploy` in it, the runbook deploys a release.
     pub name: String,
     /// The inventory of the target cluster.
     #[arg(short, long, value_name = "FILE")]

@@ -5,6 +5,7 @@ mod groups;
 mod lock;
 mod services;
 mod systems;
+mod variables;
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::Range;
@@ -15,9 +16,9 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use crate::diagnostic::nearest;
-use crate::inventory::variables::{Layer, Layers};
 use crate::inventory::{ALL_NODES, Inventory, InventoryError, MEMBER_NAME, Node, NodeName, NodeSet};
 use crate::messages;
+use variables::SetLayer;
 
 /// Keys at the top of the file.
 const TOP_KEYS: [&str; 15] = [
@@ -75,16 +76,12 @@ pub(super) fn read_native(
         .get("system")
         .map(|value| file.text_of(value, "`system`"))
         .transpose()?;
-    let mut variables = BTreeMap::new();
-    for (key, value) in file.table(top, "variables")?.into_iter().flatten() {
-        let what = format!("the constant `{}`", key.get_ref());
-        variables.insert(key.get_ref().to_string(), file.scalar_of(value, &what)?);
-    }
+    let variables = variables::read_constants(&file, top)?;
     let mut imported = match top.get("hosts") {
         Some(value) => import(&file.beside(file.text_of(value, "`hosts`")?))?,
         None => Inventory::default(),
     };
-    let mut nodes = file.read_nodes(top, &mut imported.layers)?;
+    let (mut nodes, of_nodes) = file.read_nodes(top)?;
     if let Some(value) = top.get("secrets") {
         let names = file.texts_of(value, "`secrets`")?.into_iter();
         imported
@@ -108,6 +105,7 @@ pub(super) fn read_native(
             .entry(host.clone())
             .or_insert_with(|| Node::new(host.clone()));
     }
+    variables::add_layers(&file, top, (&groups, of_nodes), &mut imported.layers)?;
     if let Some(table) = file.table(top, "environment")? {
         let of_all = file.read_environment(table)?;
         for node in nodes.values_mut() {
@@ -193,12 +191,12 @@ impl<'a> File<'a> {
         Ok(command)
     }
 
-    /// Reads the nodes, and puts their variables on top of `layers`.
+    /// Reads the nodes, and the variables of each entry.
     fn read_nodes(
         &self,
         top: &DeTable<'a>,
-        layers: &mut Layers,
-    ) -> Result<BTreeMap<NodeName, Node>, InventoryError> {
+    ) -> Result<(BTreeMap<NodeName, Node>, Vec<SetLayer>), InventoryError> {
+        let mut layers = Vec::new();
         let mut nodes: BTreeMap<NodeName, Node> = BTreeMap::new();
         let mut written: HashMap<NodeName, Range<usize>> = HashMap::new();
         let table = self.table(top, "nodes")?;
@@ -209,11 +207,11 @@ impl<'a> File<'a> {
             let set = self.expand(key.get_ref(), key.span(), &|_| None)?;
             let mut template = self.read_node(key.get_ref(), value, &set)?;
             let variables = std::mem::take(&mut template.variables);
-            let layer = layers.add(Layer::of_texts(key.get_ref(), variables));
+            layers.push((
+                set.clone(),
+                variables::make_layer(self, key.get_ref(), variables, value),
+            ));
             for name in &set {
-                if let Some(layer) = layer {
-                    layers.apply(layer, name);
-                }
                 if let Some(first) = written.insert(name.clone(), key.span()) {
                     return Err(InventoryError::DuplicateHost {
                         host: name.to_string(),
@@ -232,7 +230,7 @@ impl<'a> File<'a> {
                 );
             }
         }
-        Ok(nodes)
+        Ok((nodes, layers))
     }
 
     /// Reads what is said of each node of `set`; the name is put in by the caller.

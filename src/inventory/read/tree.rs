@@ -89,6 +89,30 @@ impl Tree {
         }
     }
 
+    /// As JSON in the order of the file, for a template. `None` if a part of it is encrypted.
+    pub fn to_typed(&self) -> Option<String> {
+        let string = |text: &str| serde_json::Value::from(text).to_string();
+        Some(match &self.kind {
+            Kind::Encrypted => return None,
+            Kind::PlainText(text) if text.contains('{') => {
+                string(&format!("{{% raw %}}{text}{{% endraw %}}"))
+            }
+            Kind::List(values) => {
+                let values: Option<Vec<_>> = values.iter().map(Tree::to_typed).collect();
+                format!("[{}]", values?.join(","))
+            }
+            Kind::Table(entries) => {
+                let entry =
+                    |(key, value): &(Key, Tree)| Some(format!("{}:{}", string(&key.text), value.to_typed()?));
+                format!(
+                    "{{{}}}",
+                    entries.iter().map(entry).collect::<Option<Vec<_>>>()?.join(",")
+                )
+            }
+            _ => self.to_json(),
+        })
+    }
+
     /// How the file writes a number, where Ansible makes other digits of it: 416 of `0640`.
     pub fn spelling(&self) -> Option<&str> {
         match &self.kind {

@@ -32,6 +32,7 @@ use crate::journal::Recorder;
 use crate::library::Shipped;
 use crate::plan::{Plan, PlanError, lay_out_plan};
 use crate::project::read::find_shipped;
+use crate::project::with_local_files;
 use crate::project::{Project, ProjectError, read_text};
 use crate::run::RunEnvironment;
 use crate::run::{ClusterStatus, Ending, RunOptions, SessionState, WatchedGuard};
@@ -178,7 +179,7 @@ impl Session {
         let parameters = &program.parameters;
         let arguments = values.filter(|(name, _)| parameters.iter().any(|parameter| parameter.name == *name));
         let arguments = arguments.collect();
-        lay_out_plan(program, self.inventory().clone(), arguments)
+        lay_out_plan(program, self.inventory().clone(), arguments).map(with_local_files)
     }
 
     /// Carries a plan out; it is written down where `journaled` says.

@@ -39,6 +39,7 @@ fn started(step: u32, node: &str) -> EventKind {
 
 fn ended(step: u32, node: &str, result: StepResult) -> EventKind {
     EventKind::NodeEnded {
+        changed: None,
         step: StepId(step),
         node: node.into(),
         path: StepPath::default(),

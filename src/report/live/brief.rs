@@ -378,6 +378,7 @@ impl<'a, W: Write> LiveReport<'a, W> {
             node,
             path,
             result,
+            ..
         } = &event.what
         else {
             return false;

@@ -112,6 +112,7 @@ fn step(node: &str, at: u64, result: StepResult, output: &str) -> Vec<(u64, Even
         (
             at,
             EventKind::NodeEnded {
+                changed: None,
                 step: StepId(0),
                 node: node.into(),
                 path: StepPath::default(),

@@ -54,6 +54,7 @@ fn node_started(node: &str) -> EventKind {
 
 fn node_ended(node: &str, result: StepResult) -> EventKind {
     EventKind::NodeEnded {
+        changed: None,
         step: StepId(2),
         node: node.into(),
         path: StepPath::default(),

@@ -158,6 +158,7 @@ impl<'a> Replay<'a> {
                 self.moments[mark + resumed].wall.clone(),
             );
             let what = EventKind::NodeEnded {
+                changed: None,
                 step,
                 node,
                 path,

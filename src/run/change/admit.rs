@@ -44,11 +44,52 @@ impl HostChange<'_, '_> {
                 }
             }
         }
-        let out = context.further(DRAIN);
+        let follows_change = |step: &Step| match &step.kind {
+            StepKind::If(condition, _, otherwise) => {
+                otherwise.is_empty() && run.plan.program.asks_changed(&context.frame.module, condition)
+            }
+            StepKind::Undo(_, otherwise) => otherwise.is_empty(),
+            _ => false,
+        };
+        let commands = run.gate().host_watch().commands(context, on, self.node);
+        let awaits_change = |call: &&CommandCall| {
+            on.body
+                .iter()
+                .any(|it| follows_change(it) && holds(std::slice::from_ref(it), call))
+        };
+        let has_if = || {
+            on.body
+                .iter()
+                .any(|it| matches!(it.kind, StepKind::If(..)) && follows_change(it))
+        };
+        if commands.iter().all(awaits_change) && has_if() {
+            self.log().undrained = (!commands.is_empty()).then(|| context.clone());
+            return Ok(());
+        }
+        self.drain_for(on).await
+    }
+
+    async fn drain_for(&self, on: &OnStep) -> Result<(), Interrupt> {
+        let out = self.context.further(DRAIN);
         if self.drains(on, &out).await {
             self.drain(&out).await?;
         }
         Ok(())
+    }
+
+    /// At `if changed`: makes up for the drain that was put off. Returns the place for the steps that follow.
+    pub async fn drain_after_change(&self) -> Result<ExecutionContext, Interrupt> {
+        let has_changed = self.has_changed_files();
+        let Some(block) = self.log().undrained.take_if(|_| has_changed) else {
+            return Ok(self.context.clone());
+        };
+        let step = self.run.plan.all_steps().find(|it| it.id == block.step);
+        if let (Some(StepKind::On(on)), Some(change)) =
+            (step.map(|it| &it.kind), HostChange::of(self.run, &block))
+        {
+            change.drain_for(on).await?;
+        }
+        Ok(self.while_out(self.context))
     }
 
     async fn ask(&self, there: &ExecutionContext, on: &OnStep) -> Result<(), Interrupt> {
@@ -240,7 +281,9 @@ pub(super) fn certain_steps(step: &Step) -> Vec<&Step> {
 }
 
 fn is_taken_out(steps: &[Step], call: &CommandCall) -> bool {
-    let is_it = |step: &Step| matches!(&step.kind, StepKind::Command(it) if std::ptr::eq(&**it, call));
-    steps_within(steps)
-        .any(|step| matches!(&step.kind, StepKind::Losing(_, body) if steps_within(body).any(is_it)))
+    steps_within(steps).any(|step| matches!(&step.kind, StepKind::Losing(_, body) if holds(body, call)))
+}
+
+fn holds(steps: &[Step], call: &CommandCall) -> bool {
+    steps_within(steps).any(|step| matches!(&step.kind, StepKind::Command(it) if std::ptr::eq(&**it, call)))
 }

@@ -9,12 +9,19 @@ use crate::check::conventions::{ON_CHANGING_BLOCK, is_called_by_name};
 use crate::plan::{ServiceTarget, StepId};
 use crate::run::act::{Act, CompletionCheck};
 use crate::run::execution_context::ExecutionContext;
+use crate::run::executor::Executor;
 use crate::shell::{Order, OrderKind, read_orders};
 use crate::transport::StepPath;
 use crate::value::CommandLine;
 
 #[derive(Debug, Clone, Default)]
 pub(in crate::run) struct ChangeLog {
+    /// Whether anything in the block has acted, also on another machine or by hand.
+    pub(super) has_acted: bool,
+    /// Whether a `copy`, `template` or `install` has.
+    has_changed_files: bool,
+    /// The place of a block whose drain waits for `if changed`.
+    pub(super) undrained: Option<ExecutionContext>,
     /// The step of each change that was sent.
     pub(super) sent: Vec<StepId>,
     pub(super) activations: Vec<Activation>,
@@ -42,6 +49,17 @@ pub(super) struct Activation {
     pub is_stale: bool,
 }
 
+/// Notes in the enclosing blocks that a step acts, or would outside a dry run.
+pub(in crate::run) fn note_acting(run: &Executor<'_>, context: &ExecutionContext) {
+    for body in context.bodies.iter().skip(1) {
+        run.state.borrow_mut().changes.entry(*body).or_default().has_acted = true;
+    }
+    let origin = run.plan.program.origin(context.span);
+    if [Origin::FILES, Origin::PACKAGES].contains(&origin) && !context.is_cleanup {
+        HostChange::of(run, context).inspect(|it| it.note_file_change());
+    }
+}
+
 impl HostChange<'_, '_> {
     pub(super) fn log(&self) -> RefMut<'_, ChangeLog> {
         RefMut::map(self.run.state.borrow_mut(), |state| {
@@ -53,6 +71,15 @@ impl HostChange<'_, '_> {
         let state = self.run.state.borrow();
         let log = state.changes.get(&self.context.body());
         log.map_or(0, |it| it.sent.len())
+    }
+
+    /// The fact `changed`.
+    pub fn has_changed_files(&self) -> bool {
+        self.log().has_changed_files
+    }
+
+    pub fn note_file_change(&self) {
+        self.log().has_changed_files = true;
     }
 
     /// Notes a change that has reached the host, also if it has failed there.

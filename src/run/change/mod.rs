@@ -21,8 +21,10 @@ use super::cleanup::{Cleanup, Cleanups, Lasting, Stage, take_lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
+use crate::check::conventions::ON_CHANGING_BLOCK;
 use crate::inventory::NodeName;
-use crate::plan::OnStep;
+use crate::journal::RunHistory;
+use crate::plan::{OnStep, Step};
 use crate::value::Value;
 
 pub(super) use survey::survey;
@@ -41,13 +43,18 @@ impl<'c, 'w> HostChange<'c, 'w> {
     }
 
     /// Walks the block of an `on`. `is_nested`: an enclosing block works on the same host, and will compare it.
-    pub async fn carry_out(&self, on: &OnStep, is_nested: bool) -> StepOutcome {
+    /// Also returns whether the block has acted.
+    pub async fn carry_out(&self, on: &OnStep, is_nested: bool) -> (StepOutcome, bool) {
         let (run, cleanups) = (self.run, Cleanups::default());
         let mut outcome = Box::pin(self.admit(on)).await.map(|()| Value::text(""));
         if outcome.is_ok() {
             let mut inner = self.while_out(self.context);
             inner.is_last = true;
             outcome = run.sequence(inner, &on.body, &cleanups).await;
+        }
+        let has_acted = self.log().has_acted;
+        if !has_acted && !is_nested && outcome.is_ok() && on.body.iter().any(Step::acts) {
+            self.pass_unchanged(&cleanups);
         }
         let mut checks = self.find(&cleanups, Stage::Check);
         if !has_failed(&outcome) {
@@ -62,7 +69,22 @@ impl<'c, 'w> HostChange<'c, 'w> {
             run.gate().host_watch().give_up(self.node, on, &outcome);
         }
         run.state.borrow_mut().changes.remove(&self.context.body());
-        outcome
+        (outcome, has_acted)
+    }
+
+    /// A host on which nothing has changed needs no check, and shows nothing about the others.
+    fn pass_unchanged(&self, cleanups: &Cleanups) {
+        let (run, context) = (self.run, self.context);
+        // An earlier attempt may have changed it.
+        let is_resumed = |it: &RunHistory| it.is_resumed() && it.has_reached(&context.path);
+        if run.resume.past().is_some_and(is_resumed) && !run.is_history(context) {
+            return;
+        }
+        let is_check = |it: &mut Cleanup| it.parts_in_block().any(|it| it.starts_with(ON_CHANGING_BLOCK));
+        for check in cleanups.borrow_mut().extract_if(.., is_check) {
+            run.settle_cleanup(&check);
+        }
+        run.gate().host_watch().note_unchanged(self.node);
     }
 
     /// Leaves in `cleanups` what a commit discards and a rollback needs.

@@ -44,6 +44,7 @@ impl HostWatch<'_, '_> {
     pub fn begin_rollout(&self) {
         let mut state = self.state();
         (state.tried, state.failing, state.first_returns, state.first_host) = Default::default();
+        state.unchanged = Rc::default();
     }
 
     /// The commands of an `on` that are watched on this host.
@@ -70,6 +71,15 @@ impl HostWatch<'_, '_> {
         (commands.is_empty() || state.tried.contains(node))
             && !state.failing.contains(node)
             && !self.0.is_left_out_host(node)
+    }
+
+    pub fn note_unchanged(&self, node: &NodeName) {
+        self.discard_reading(node);
+        Rc::make_mut(&mut self.state().unchanged).insert(node.clone());
+    }
+
+    pub fn is_unchanged(&self, node: &NodeName) -> bool {
+        self.state().unchanged.contains(node)
     }
 
     /// Whether one of these hosts has run the watched commands.

@@ -56,6 +56,8 @@ pub(super) struct WatchedHosts {
     pub tried: Rc<BTreeSet<NodeName>>,
     /// Since then, too: the hosts on which a declared service did not work before their blocks.
     pub failing: Rc<BTreeSet<NodeName>>,
+    /// Those whose blocks have changed nothing.
+    pub unchanged: Rc<BTreeSet<NodeName>>,
     /// And the host that has passed the `watch` of each declared service.
     pub first_returns: BTreeMap<String, NodeName>,
     /// The host on which a restarted unit must stay up before the block counts as done.

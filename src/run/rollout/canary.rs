@@ -147,6 +147,9 @@ impl<'a, 'w> Canaries<'a, 'w> {
     }
 
     pub fn note_done(&mut self, node: &NodeName) {
+        if self.watch.is_unchanged(node) {
+            return;
+        }
         let is_proof = self.watch.is_proof(node, &self.commands);
         for group in &mut self.groups {
             group.is_proven |= (is_proof || group.is_paced) && group.hosts.contains(node);

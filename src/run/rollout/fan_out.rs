@@ -194,7 +194,10 @@ impl Executor<'_> {
                 OnOption::AtMost(count) => {
                     options.width = Some(self.count(&inner.keeping_replies(), count).await?.max(1))
                 }
-                OnOption::AsRoot => inner.as_root = true,
+                OnOption::As(user) => {
+                    inner.as_root = true;
+                    inner.frame.switch_user(Some(user));
+                }
             }
         }
         Ok(options)
@@ -523,6 +526,7 @@ impl Executor<'_> {
         for node in nodes.difference(&tally.begun).iter() {
             let result = StepResult::NotReached;
             self.record(EventKind::NodeEnded {
+                changed: None,
                 step: context.step,
                 node: node.clone(),
                 path: context.path.on(node.as_str()),

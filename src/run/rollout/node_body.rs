@@ -82,9 +82,9 @@ impl Executor<'_> {
         if changes_host && !is_left_out && included.is_ok() && watch.may_compare(&inner, on) {
             Box::pin(watch.read_before_block(&inner, on, &node)).await;
         }
-        let mut outcome = match (included, HostChange::of(self, &inner)) {
+        let (mut outcome, has_acted) = match (included, HostChange::of(self, &inner)) {
             (Ok(()), Some(change)) => change.carry_out(on, context.node() == Some(&node)).await,
-            (included, _) => included.map(|()| Value::text("")),
+            (included, _) => (included.map(|()| Value::text("")), false),
         };
         if changes_host && !matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
             self.left_hosts().end_block(&node).await;
@@ -139,6 +139,7 @@ impl Executor<'_> {
             step: context.step,
             node,
             path,
+            changed: (changes_host && self.counts_changes).then_some(has_acted),
             result: result.clone(),
         });
         if let (StepResult::Done, Ok(value), Some(open)) = (&result, &outcome, open) {

@@ -52,10 +52,12 @@ impl World {
         let simulated = path
             .to_str()
             .and_then(|path| self.read_file(self.operator(), path));
-        simulated.or_else(|| match path.is_dir() {
+        let found = simulated.or_else(|| match path.is_dir() {
             true => read_archive(path),
             false => read_real(path),
-        })
+        });
+        // A step that was not simulated may have built it.
+        found.or_else(|| self.passed_over.mentions(path.to_str()?).then(String::new))
     }
 
     pub fn read_file(&self, host: usize, path: &str) -> Option<String> {

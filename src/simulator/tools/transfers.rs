@@ -16,6 +16,9 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
     let host = task.host;
     let arguments = task.arguments();
     match arguments[1.min(arguments.len())..] {
+        ["own", ..] if let Some((_, rendered)) = task.input.split_once('\n') => {
+            print(format!("file {} 644 - -\n", hash(rendered)))
+        }
         ["own", _, _, path, mode] => match trees::describe_own(world, path, mode) {
             Ok([kind, sum, mode, names]) => print(format!("{kind} {sum} {mode} - {names}\n")),
             Err(why) => complain(1, why),

@@ -52,6 +52,15 @@ pub struct PassedOver {
 }
 
 impl PassedOver {
+    /// Whether one of these commands may have written a file, since it has its name.
+    pub(in crate::simulator) fn mentions(&self, path: &str) -> bool {
+        let name = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
+        self.looks
+            .iter()
+            .chain(&self.not_judged)
+            .any(|it| it.contains(name))
+    }
+
     /// Takes in what another cluster did not know.
     pub fn add(&mut self, other: PassedOver) {
         self.looks.extend(other.looks);

@@ -318,6 +318,16 @@ pub enum OnOption {
     Tolerating(Written),
     /// `at most 20 at once`
     AtMost(Written),
-    /// `as root`
-    AsRoot,
+    /// `as root`, `as postgres`
+    As(String),
+}
+
+impl OnOption {
+    /// The user that the options of an `on` name. Becoming any user needs root.
+    pub(crate) fn user(options: &[Spanned<OnOption>]) -> Option<&str> {
+        options.iter().rev().find_map(|option| match &option.node {
+            OnOption::As(user) => Some(user.as_str()),
+            _ => None,
+        })
+    }
 }

@@ -326,7 +326,7 @@ fn name_of(rule: Rule) -> Option<String> {
         Rule::serially | Rule::in_parallel | Rule::in_batches | Rule::by_domain | Rule::by_budgets => {
             "a mode such as `serially`"
         }
-        Rule::option_last | Rule::option_tolerating | Rule::option_at_most | Rule::option_as_root => {
+        Rule::option_last | Rule::option_tolerating | Rule::option_at_most | Rule::option_as => {
             "an option such as `tolerating 1`"
         }
         Rule::done_when | Rule::may_disconnect | Rule::named | Rule::as_name | Rule::rehearsed_as => {
@@ -360,6 +360,9 @@ fn help_for(statement: &str, said: &str, found: &str, is_clause: bool) -> Option
         ("on", _) if last == "locally" => "write `locally < ... >` for the machine that runs the script",
         ("on", "") if is_clause => "name the group that runs the service: `on mds_nodes`",
         ("on", "") => "add a block with the steps: `on NODES < stop NAME >`",
+        ("let", _) if said.split_whitespace().nth(3) == Some("if") => {
+            "choose a value with a fact: `fact port(env: string): int < if $env is \"test\" < 8080 > else < 80 > >`, then `let p = port($env)`"
+        }
         ("let", _) if found.starts_with('$') => "remove the `$` when you declare a variable: `let x = ...`",
         ("let", _) if said.split_whitespace().count() == 2 => "write `let NAME = VALUE`",
         ("for", _) if found.starts_with('$') => "remove the `$` when you declare a variable: `for x in ...`",

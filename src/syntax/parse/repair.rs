@@ -10,7 +10,7 @@ use crate::diagnostic::Problems;
 use crate::syntax::scan::scan_text;
 
 /// A pattern for the head of a statement, and its replacement. See [`pattern`] for `NODES`, `MODE` and `OPTIONS`.
-const REPAIRS: [(&str, &str); 28] = [
+const REPAIRS: [(&str, &str); 30] = [
     (r"^(?:wait|sleep) +(\d+)$", "pause ${1}s"),
     (r"^(?:wait|sleep) +(?:for +)?(\d+[smhd])$", "pause $1"),
     (r"^wait +(?:until|for) ", "wait up to 5m until "),
@@ -55,8 +55,16 @@ const REPAIRS: [(&str, &str); 28] = [
         r#"^((?:run|probe) +".*"),? +as +(?:user +)?root\b"#,
         "$1 as-root=yes",
     ),
-    (r"^(on .*?),? +as +user +root\b", "$1, as root"),
-    (r"^(on .*?[^,]) +(as root|tolerating |at most |or none)", "$1, $2"),
+    (
+        r#"^((?:run|probe) +".*"),? +as +(?:user +)?([\w-]+)(.*)$"#,
+        "on $$node, as $2 < $1$3 >",
+    ),
+    (r"^(on NODES),? +(as [\w-]+) +(serially|in parallel)", "$1 $3, $2"),
+    (r"^(on .*?),? +as +user +([\w-]+)", "$1, as $2"),
+    (
+        r"^(on .*?[^,]) +(as [\w-]+(?:$|,)|tolerating |at most |or none)",
+        "$1, $2",
+    ),
     (r"^on +([\w.-]+(?:,[\w.-]+)+)( .*)?$", "on '$1'$2"),
     (r"^retry +(\d+)( +every .*)?$", "retry $1 times$2"),
     (r"^param +([\w-]+)( += *\d+(?: .*)?)$", "param $1: int$2"),
@@ -93,7 +101,7 @@ pub(super) fn pattern(written: &str) -> Regex {
         .replace("MODE", "(?: +serially| +in parallel)?")
         .replace(
             "OPTIONS",
-            r"(?:, (?:as root|or none|tolerating [^\s,]+|[^\s,]+ last))*",
+            r"(?:, (?:as [\w-]+|or none|tolerating [^\s,]+|[^\s,]+ last))*",
         );
     Regex::new(&whole).expect("it is a pattern")
 }

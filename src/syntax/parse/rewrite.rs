@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use regex::{Captures, Regex};
+use regex::Regex;
 
 use super::repair::{is_readable, pattern, repair};
 use crate::diagnostic::corrected_line;
@@ -26,47 +26,13 @@ pub(super) fn rewrite(text: &str, head: Range<usize>, end: usize) -> Option<Stri
         head: text.get(head.clone())?,
         block: text.get(head.end..end)?.trim_start(),
     };
-    draft.as_user().or_else(|| draft.in_order())
+    draft.in_order()
 }
 
 impl Draft<'_> {
     fn write(&self, instead: &str) -> Option<String> {
         let line = corrected_line(self.text, self.range.clone(), instead)?;
         Some(format!("write `{line}`"))
-    }
-
-    /// `as postgres`: only root has an option, so each command names its user.
-    fn as_user(&self) -> Option<String> {
-        static AS_USER: LazyLock<Regex> = LazyLock::new(|| {
-            pattern(
-                r#"^(on [^"]*?|(?:run|probe) +".*"[^"]*?),? +as +(?:user +)?(\$?[\w-]+)((?:,| +(?:serially|in |by |\w+=))[^"]*)?$"#,
-            )
-        });
-        static COMMAND: LazyLock<Regex> =
-            LazyLock::new(|| pattern(r#"\b(run|probe|succeeds) +"((?:[^"\\]|\\.)*)""#));
-        let found = AS_USER.captures(self.head)?;
-        let (user, after) = (&found[2], found.get(3).map_or("", |it| it.as_str()));
-        let head = format!("{}{after}", &found[1]);
-        if user == "root" || !is_readable(&head, !self.block.is_empty()) {
-            return None;
-        }
-        let statement = format!("{head} {}", self.block);
-        // sudo covers only the first program of a command, and no other kind of step.
-        let is_plain = |it: Captures| !it[2].contains([';', '|', '&', '<', '>', '(', '`']);
-        let rest = COMMAND.replace_all(self.block, "");
-        let is_covered =
-            COMMAND.captures_iter(&statement).all(is_plain) && !rest.contains(char::is_alphanumeric);
-        let with_sudo = |it: &Captures| format!("{} \"sudo -u {user} {}\"", &it[1], &it[2]);
-        if is_covered && let Some(hint) = self.write(COMMAND.replace_all(&statement, with_sudo).trim_end()) {
-            return Some(hint);
-        }
-        let own = COMMAND
-            .captures_iter(&statement)
-            .find(|it| !it[2].is_empty() && !it[2].contains('\n'));
-        let example = own.map_or(format!("run \"sudo -u {user} COMMAND\""), |it| with_sudo(&it));
-        Some(format!(
-            "`as` takes only `root`: remove `as {user}`, and put `sudo -u {user}` before each program, as in `{example}`"
-        ))
     }
 
     /// `app1 first` and `$leader last`: such a host gets a block of its own.
@@ -92,12 +58,9 @@ impl Draft<'_> {
             .strip_prefix("each ")
             .and_then(|rest| rest.split(' ').next());
         let each = each.map_or(String::new(), |name| format!("each {name} of "));
-        let root = if others.contains(", as root") {
-            ", as root"
-        } else {
-            ""
-        };
-        let mut heads = [format!("on {each}{host}{root}"), others];
+        let user = others.split(',').find(|it| it.starts_with(" as "));
+        let user = user.map_or(String::new(), |it| format!(",{it}"));
+        let mut heads = [format!("on {each}{host}{user}"), others];
         if is_last {
             heads.reverse();
         }

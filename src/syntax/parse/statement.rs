@@ -309,7 +309,10 @@ impl<'a> Reader<'a> {
                 }
                 Rule::by_budgets => mode = Some(Spanned::new(Mode::By(AS_BUDGETS_ALLOW.to_owned()), span)),
                 Rule::option_or_none => or_none = true,
-                Rule::option_as_root => options.push(Spanned::new(OnOption::AsRoot, span)),
+                Rule::option_as => {
+                    let user = part.into_inner().last().map(|it| it.as_str().to_owned());
+                    options.push(Spanned::new(OnOption::As(user.unwrap_or_default()), span));
+                }
                 Rule::option_at_most => options.push(Spanned::new(OnOption::AtMost(self.only(part)), span)),
                 Rule::option_tolerating => {
                     options.push(Spanned::new(OnOption::Tolerating(self.only(part)), span));

@@ -46,7 +46,7 @@ use super::output::OutputFile;
 use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
 use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
-use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings};
+use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login};
 use crate::library::UNIT_PROGRAM;
 use crate::messages;
 use crate::shell::{Script, WARNING_MARK, correct_status};
@@ -85,7 +85,7 @@ pub struct SshTransport {
     /// The password of `sudo`, once it was asked for.
     password: OnceCell<Result<Secret, String>>,
     /// The hosts that have taken it.
-    proved: RefCell<HashSet<String>>,
+    proved: RefCell<HashSet<Option<NodeName>>>,
     /// Whether the sudoers of a node allow only single commands, once a shell was refused there.
     limited: RefCell<HashMap<Option<NodeName>, bool>>,
     cut: CutHosts,
@@ -219,7 +219,19 @@ impl SshTransport {
             let input = input.get_or_insert_with(|| Secret::new("").into());
             input.text = Secret::new(lines + input.text.reveal());
         }
-        Ok((self.with_observer(request, script.write()), input))
+        let mut command = script.write();
+        if let Some(user) = &request.command.user {
+            if who == As::RootByProgram {
+                return Err(needs_shell(&request.command));
+            }
+            // The user may have no access to the login's folder.
+            let inner = format!("cd -P . 2>/dev/null && [ -r \"$PWD\" ] || cd /; {command}");
+            command = format!(
+                "PATH=$PATH:/usr/sbin:/sbin runuser -u {user} -- sh -c {}",
+                quote(&inner)
+            );
+        }
+        Ok((self.with_observer(request, command), input))
     }
 
     /// Reads the secrets of a system now, so that no password manager asks in the middle of a run.
@@ -345,7 +357,9 @@ impl SshTransport {
             return self.carry_out_split(target, request).await;
         }
         // Its sudoers may allow this command without the password that a shell needs. But sudo would log a secret in it.
-        let may_split = is_plain_command(request.command.as_str()) && calls_program(&request.command);
+        let may_split = request.command.user.is_none()
+            && is_plain_command(request.command.as_str())
+            && calls_program(&request.command);
         let hides_secret =
             self.has_secret(&request.command) && self.prove_password(target, request, &reply).await.is_ok();
         if may_split && !hides_secret {
@@ -388,7 +402,11 @@ impl SshTransport {
         request: &Request,
         refusal: &Reply,
     ) -> Result<Secret, Lost> {
-        let asked = self.password.get_or_init(|| async {
+        let known = request
+            .node
+            .as_ref()
+            .and_then(|it| become_password(&self.inventory, it));
+        let ask = || async {
             let mut said = last_line(refusal);
             for _ in 0..ATTEMPTS {
                 let Some(password) = self.secrets.ask("Password for sudo on the nodes: ").await else {
@@ -396,7 +414,7 @@ impl SshTransport {
                 };
                 match self.try_password(target, request, &password).await {
                     Ok(None) => {
-                        self.proved.borrow_mut().insert(target.host.clone());
+                        self.proved.borrow_mut().insert(request.node.clone());
                         return Ok(password);
                     }
                     Ok(Some(why)) => said = why,
@@ -405,14 +423,22 @@ impl SshTransport {
                 }
             }
             Err(format!("sudo rejected the password: {said}"))
-        });
-        let password = asked.await.clone().map_err(Lost::NotRun)?;
-        let is_proved = self.proved.borrow().contains(&target.host);
+        };
+        let password = match known {
+            Some(password) => Secret::new(password),
+            None => self
+                .password
+                .get_or_init(ask)
+                .await
+                .clone()
+                .map_err(Lost::NotRun)?,
+        };
+        let is_proved = self.proved.borrow().contains(&request.node);
         if !is_proved {
             if let Some(why) = self.try_password(target, request, &password).await? {
                 return Err(Lost::NotRun(format!("sudo rejected the password: {why}")));
             }
-            self.proved.borrow_mut().insert(target.host.clone());
+            self.proved.borrow_mut().insert(request.node.clone());
         }
         Ok(password)
     }
@@ -553,7 +579,13 @@ impl SshTransport {
         let may_repeat = request.purpose == Purpose::Probe && self.passthrough.is_none();
         let send = async |request: &Request| self.carry_out_there(&target, request).await;
         let ended = self.cut.outlast(&target, request, may_repeat, send).await;
-        ended.map_err(|lost| tell(lost, name, request.limit))
+        ended.map_err(|mut lost| {
+            let ignored = ignored_for_login(&self.inventory, name);
+            if let (Lost::NotRun(why), false) = (&mut lost, ignored.is_empty()) {
+                *why += &format!(" (quorate ignores {})", ignored.join(", "));
+            }
+            tell(lost, name, request.limit)
+        })
     }
 
     async fn carry_out_here(&self, request: &Request, node: &str) -> Result<Outcome, TransportError> {

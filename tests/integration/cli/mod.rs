@@ -4,6 +4,7 @@ mod absence;
 mod check;
 mod diff;
 mod diff_mutants;
+mod everyday;
 mod expand;
 mod forms;
 mod inventory;

@@ -7,7 +7,7 @@ use std::path::Path;
 use crate::pty::Terminal;
 use crate::support::{PROGRAM, data, is_thinly_sampled, lacks_user_namespaces, path_without_ports};
 
-const CHANGES: [&str; 3] = ["copy", "command", "both"];
+const CHANGES: [&str; 4] = ["copy", "template", "command", "both"];
 const EFFECTS: [&str; 3] = ["reload", "restart", "script"];
 const FAULTS: [&str; 7] = ["none", "step", "works", "watch", "flaw", "refusal", "time-limit"];
 const WAYS: [&str; 3] = ["runbook", "prompt", "resume"];
@@ -33,19 +33,27 @@ impl Row {
         if self.effect == "script" {
             steps.push(r#"undo < run "shop apply" >"#);
         }
-        if self.change != "command" {
-            steps.push(r#"copy "conf" to "state/$node/conf""#);
+        match self.change {
+            "command" => {}
+            "template" => steps.push(r#"template "conf.j2" to "state/$node/conf""#),
+            _ => steps.push(r#"copy "conf" to "state/$node/conf""#),
         }
-        if self.change != "copy" {
+        if ["command", "both"].contains(&self.change) {
             steps.push(r#"undo < run "echo old >state/$node/link" >; run "echo new >state/$node/link""#);
         }
         if self.way == "resume" {
             steps.push(r#"probe "shop kill-quorate""#);
         }
-        steps.push(match self.effect {
+        let effect = match self.effect {
             "reload" => "reload shop",
             "restart" => "restart shop",
             _ => r#"run "shop apply""#,
+        };
+        let if_changed = format!("if changed < {effect} >");
+        steps.push(if self.change == "template" {
+            &if_changed
+        } else {
+            effect
         });
         steps.extend(match self.fault {
             "step" => Some(r#"run "false""#),
@@ -58,7 +66,7 @@ impl Row {
 
     fn new_state(self) -> &'static str {
         match self.change {
-            "copy" => "new old",
+            "copy" | "template" => "new old",
             "command" => "old new",
             _ => "new new",
         }
@@ -71,6 +79,9 @@ impl Row {
             |name: &str, text: &str| fs::write(folder.path().join(name), text).expect("it is writable");
         fs::create_dir(folder.path().join("state")).expect("it is writable");
         write("cluster.toml", INVENTORY);
+        // With the fault `same`, the first host has its file already.
+        let is_same = format!("{} and inventory_hostname == 'w1'", self.fault == "same");
+        write("conf.j2", &format!("{{{{ 'old' if {is_same} else 'new' }}}}\n"));
         write("work.runbook", &self.runbook());
         // The budget refuses a restart while the other host is down.
         let is_budget = (self.fault, self.effect) == ("refusal", "restart");
@@ -149,6 +160,13 @@ impl Row {
         }
         let expected = match (self.fault, self.way) {
             ("none", "copy") => ["new", "old"],
+            ("same", _) if !read("w1/orders").is_empty() => {
+                return Err(format!("w1 got {}", read("w1/orders")));
+            }
+            ("same", _) if !read("w2/orders").starts_with("leave") && self.effect != "reload" => {
+                return Err("w2 was not drained".to_owned());
+            }
+            ("same", _) => ["old", "new"],
             // There is always another line, so a flaw is only shown.
             ("none", _) | ("flaw", "prompt") => ["new", "new"],
             ("time-limit", _) => ["out", "old"],
@@ -157,7 +175,7 @@ impl Row {
         if found != expected || !read("harm").is_empty() {
             return Err(format!("expected {expected:?}, found {found:?} {}", read("harm")));
         }
-        if self.way != "prompt" && has_succeeded != (self.fault == "none") {
+        if self.way != "prompt" && has_succeeded != ["none", "same"].contains(&self.fault) {
             return Err(format!("quorate has succeeded: {has_succeeded}"));
         }
         Ok(())
@@ -179,6 +197,12 @@ fn rows() -> Vec<Row> {
         }
     }
     rows.retain(|it| is_thinly_sampled(format!("{it:?}")));
+    rows.extend(EFFECTS.map(|effect| Row {
+        change: "template",
+        effect,
+        fault: "same",
+        way: "runbook",
+    }));
     // `quorate copy` has no further step, so only a service that reads its files by itself can fail.
     rows.extend(["none", "works", "flaw"].map(|fault| Row {
         change: "copy",

@@ -1,10 +1,10 @@
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use super::hosts::without_zone;
 use crate::inventory::cluster::why_not_a_name;
 use crate::inventory::read::source::SourceRange;
 use crate::inventory::read::tree::{Kind, Tree};
-use crate::inventory::{InventoryError, read::tree};
+use crate::inventory::{InventoryError, NodeName, read::tree};
 
 /// Variables by their names.
 pub(super) type Variables = BTreeMap<String, Tree>;
@@ -24,7 +24,9 @@ pub(in crate::inventory::read) struct Group {
     /// Of those with the same depth, the higher one's variables win.
     pub priority: i64,
     pub variables: Variables,
-    pub children: BTreeSet<usize>,
+    /// Its own hosts and its groups, in the order of the files.
+    hosts: Vec<usize>,
+    pub children: Vec<usize>,
     pub parents: BTreeSet<usize>,
 }
 
@@ -60,7 +62,7 @@ impl Draft {
             group_places: HashMap::from([("all".to_owned(), ALL), ("ungrouped".to_owned(), UNGROUPED)]),
             host_places: HashMap::new(),
         };
-        draft.groups[ALL].children.insert(UNGROUPED);
+        draft.groups[ALL].children.push(UNGROUPED);
         draft.groups[UNGROUPED].parents.insert(ALL);
         draft
     }
@@ -150,8 +152,10 @@ impl Draft {
             let variables = &mut self.hosts[host].variables;
             variables.insert("ansible_port".to_owned(), Tree { kind, place });
         }
-        if let Some(group) = group {
-            self.hosts[host].groups.insert(group);
+        if let Some(group) = group
+            && self.hosts[host].groups.insert(group)
+        {
+            self.groups[group].hosts.push(host);
         }
         Ok(())
     }
@@ -208,8 +212,9 @@ impl Draft {
             ];
             return Err(place.refuse_cycle(names[0], &names));
         }
-        self.groups[parent].children.insert(child);
-        self.groups[child].parents.insert(parent);
+        if self.groups[child].parents.insert(parent) {
+            self.groups[parent].children.push(child);
+        }
         Ok(())
     }
 
@@ -235,7 +240,7 @@ impl Draft {
         for group in 1..self.groups.len() {
             if self.groups[group].parents.is_empty() {
                 self.groups[group].parents.insert(ALL);
-                self.groups[ALL].children.insert(group);
+                self.groups[ALL].children.push(group);
             }
         }
         for host in 0..self.hosts.len() {
@@ -243,10 +248,28 @@ impl Draft {
             let groups = &mut self.hosts[host].groups;
             if within.iter().any(|group| *group > UNGROUPED) {
                 groups.remove(&UNGROUPED);
-            } else {
-                groups.insert(UNGROUPED);
+            } else if groups.insert(UNGROUPED) {
+                self.groups[UNGROUPED].hosts.push(host);
             }
         }
+        let hosts = &self.hosts;
+        self.groups[UNGROUPED]
+            .hosts
+            .retain(|it| hosts[*it].groups.contains(&UNGROUPED));
+    }
+
+    /// The hosts of each group as Ansible lists them: its own, then those of its groups, level by level. Some come twice.
+    pub fn list_hosts(&self) -> BTreeMap<String, Vec<NodeName>> {
+        let list = |top: usize| {
+            let (mut groups, mut seen) = (VecDeque::from([top]), BTreeSet::new());
+            let mut hosts = Vec::new();
+            while let Some(group) = groups.pop_front().map(|it| &self.groups[it]) {
+                hosts.extend(group.hosts.iter().map(|it| self.hosts[*it].name.as_str().into()));
+                groups.extend(group.children.iter().filter(|it| seen.insert(**it)));
+            }
+            (self.groups[top].name.clone(), hosts)
+        };
+        (0..self.groups.len()).map(list).collect()
     }
 
     /// The groups in the order in which their variables are laid over each other.

@@ -76,10 +76,10 @@ pub(super) fn read_list(
 ///
 /// # Source
 ///
-/// Ansible, "Using variables", "Understanding variable precedence", rows 3 to 10 less the
-/// playbook's own folders: the files' `all`, their groups, `group_vars/all`, `group_vars/*`, the
-/// files' hosts, `host_vars/*`. Of groups the deeper one wins, then the one with the higher
-/// `ansible_group_priority`, then the later one by name.
+/// Ansible, "Using variables", "Understanding variable precedence", rows 3 to 10: the files' `all`, their groups,
+/// `group_vars/all`, `group_vars/*`, the files' hosts, `host_vars/*`. The working folder stands for the playbook's, and
+/// wins over `base` in each row. Of groups the deeper one wins, then the one with the higher `ansible_group_priority`,
+/// then the later one by name.
 pub(super) fn finish(
     mut draft: Draft,
     base: &str,
@@ -89,8 +89,17 @@ pub(super) fn finish(
     draft.settle();
     let of_groups = VariableFolder::open(base, "group_vars", surroundings)?;
     let of_hosts = VariableFolder::open(base, "host_vars", surroundings)?;
-    let from_files = draft.groups.iter().map(|group| of_groups.read(&group.name));
-    let from_files: Vec<Variables> = from_files.collect::<Result<_, _>>()?;
+    let of_hosts_here = VariableFolder::open_here(base, "host_vars", surroundings)?;
+    let read_groups = |folder: VariableFolder<'_>| -> Result<Vec<Variables>, InventoryError> {
+        draft
+            .groups
+            .iter()
+            .map(|group| folder.read(&group.name))
+            .collect()
+    };
+    let mut from_files = read_groups(of_groups)?;
+    let mut from_here = read_groups(VariableFolder::open_here(base, "group_vars", surroundings)?)?;
+    from_files[ALL].append(&mut from_here[ALL]);
     let mut ranks = vec![0; draft.groups.len()];
     for (rank, group) in draft.order().into_iter().enumerate() {
         ranks[group] = rank;
@@ -99,10 +108,11 @@ pub(super) fn finish(
     let mut add = |layers: &mut Layers, owner: &str, variables: &Variables| {
         read_marks(variables, &mut marks).map(|()| layers.add(make_layer(owner, variables)))
     };
-    let (mut inline_layers, mut file_layers) = (Vec::new(), Vec::new());
-    for (group, from_file) in draft.groups.iter().zip(&from_files) {
+    let (mut inline_layers, mut file_layers, mut layers_here) = (Vec::new(), Vec::new(), Vec::new());
+    for (at, group) in draft.groups.iter().enumerate() {
         inline_layers.push(add(&mut layers, &group.name, &group.variables)?);
-        file_layers.push(add(&mut layers, &group.name, from_file)?);
+        file_layers.push(add(&mut layers, &group.name, &from_files[at])?);
+        layers_here.push(add(&mut layers, &group.name, &from_here[at])?);
     }
 
     let mut nodes = Vec::with_capacity(draft.hosts.len());
@@ -114,12 +124,14 @@ pub(super) fn finish(
         let mut within = Vec::from_iter(within);
         within.sort_by_key(|group| ranks[*group]);
         let node = NodeName::from(host.name.as_str());
-        let own = of_hosts.read(&host.name)?;
+        let mut own = of_hosts.read(&host.name)?;
+        own.extend(of_hosts_here.read(&host.name)?);
         let inline = within
             .iter()
             .map(|at| (&draft.groups[*at].variables, inline_layers[*at]));
         let mut stack: Vec<(&Variables, Option<usize>)> = inline.collect();
         stack.extend(within.iter().map(|at| (&from_files[*at], file_layers[*at])));
+        stack.extend(within.iter().map(|at| (&from_here[*at], layers_here[*at])));
         for variables in [&host.variables, &own] {
             stack.push((variables, add(&mut layers, &host.name, variables)?));
         }
@@ -168,6 +180,7 @@ pub(super) fn finish(
     let mut inventory = built.map_err(|error| locate(&draft, &of_all, error))?;
     inventory.installation.root_for_modules = root_for_modules;
     layers.index_names();
+    layers.listed = draft.list_hosts();
     (inventory.layers, inventory.secret_marks) = (layers, marks);
     Ok(inventory)
 }
@@ -269,6 +282,11 @@ fn make_layer(owner: &str, variables: &Variables) -> Layer {
             layer
                 .unreadable
                 .extend(text.clone().map(|text| (name.clone(), text)));
+        }
+        if is_for_ansible || is_template || !matches!(value.kind, Kind::Text(_) | Kind::PlainText(_)) {
+            layer
+                .typed
+                .extend(value.to_typed().map(|json| (name.clone(), json)));
         }
         let assigned = match (why, text) {
             _ if is_for_ansible => continue,

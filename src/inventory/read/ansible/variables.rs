@@ -4,7 +4,8 @@ use super::draft::Variables;
 use super::yaml::{check_text, entries};
 use crate::inventory::InventoryError;
 use crate::inventory::read::source::{Found, Source, Surroundings};
-use crate::inventory::read::tree::{Tree, read_json, read_yaml};
+use crate::inventory::read::tree::{Kind, Tree, read_json, read_yaml};
+use crate::inventory::variables::UNREAD_VAULT;
 
 /// How files of variables may end.
 const ENDINGS: [&str; 4] = ["", ".yml", ".yaml", ".json"];
@@ -15,6 +16,8 @@ pub(super) struct VariableFolder<'a> {
     /// What is in it; none when there is no such folder.
     names: Option<BTreeSet<String>>,
     surroundings: &'a dyn Surroundings,
+    /// Whether an encrypted file is left out, and not refused.
+    skips_vaults: bool,
 }
 
 impl<'a> VariableFolder<'a> {
@@ -29,7 +32,20 @@ impl<'a> VariableFolder<'a> {
             path,
             names,
             surroundings,
+            skips_vaults: false,
         })
+    }
+
+    /// The one in the working folder, unless that is `base`. It also belongs to playbooks that quorate knows nothing of.
+    pub fn open_here(
+        base: &str,
+        name: &str,
+        surroundings: &'a dyn Surroundings,
+    ) -> Result<Self, InventoryError> {
+        let mut folder = VariableFolder::open("", name, surroundings)?;
+        folder.names.take_if(|_| ["", "."].contains(&base));
+        folder.skips_vaults = true;
+        Ok(folder)
     }
 
     /// The variables of the group or host called `name`: of the first ending that is there, and
@@ -78,6 +94,14 @@ impl<'a> VariableFolder<'a> {
 
     fn read_file(&self, path: &str, variables: &mut Variables) -> Result<(), InventoryError> {
         let text = self.surroundings.text(path)?;
+        if self.skips_vaults && text.starts_with("$ANSIBLE_VAULT") {
+            let (kind, place) = (
+                Kind::PlainText(path.to_owned()),
+                Source::new(path, "").beginning(),
+            );
+            variables.insert(UNREAD_VAULT.to_owned(), Tree { kind, place });
+            return Ok(());
+        }
         let Some(tree) = read_tree(path, &text)? else {
             return Ok(());
         };
