@@ -50,7 +50,9 @@ pub(crate) use jinja::{RenderError, render};
 pub(crate) use lock::{
     LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file,
 };
-pub(crate) use observer::{OBSERVER_MARK, Observation, observe, observe_host, observer_word};
+pub(crate) use observer::{
+    OBSERVER_MARK, Observation, observe, observe_host, observer_word, searches_processes,
+};
 pub(crate) use pattern::read_regex;
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub(crate) use stdlib::{is_private_name, modules_declaring};

@@ -32,6 +32,11 @@ pub(crate) fn observer_word(text: &str) -> String {
     letters.chain(["\"\"".to_owned()]).collect()
 }
 
+/// Such a command must not find its own words in the arguments of what wraps it.
+pub(crate) fn searches_processes(command: &str) -> bool {
+    ["pkill", "pgrep", "ps "].iter().any(|it| command.contains(it))
+}
+
 /// Wraps a command. `services` are the observer's further arguments, as shell words.
 pub(crate) fn observe(command: &str, services: &str) -> String {
     format!("set -- {} {services}; {}", quote(command), *OBSERVER_PROGRAM)
@@ -40,9 +45,7 @@ pub(crate) fn observe(command: &str, services: &str) -> String {
 /// Wraps a command, so that the host reports all units, programs and listening sockets that it changes. The command sets the
 /// node's `environment` itself.
 pub(crate) fn observe_host(command: &str, environment: &BTreeMap<String, String>) -> String {
-    // A search among the processes must not find the command's own words in the observer's arguments.
-    let searches = ["pkill", "pgrep", "ps "].iter().any(|it| command.contains(it));
-    let command = if searches {
+    let command = if searches_processes(command) {
         observer_word(command)
     } else {
         quote(command).to_string()

@@ -116,6 +116,20 @@ impl OnStep {
         })
     }
 
+    /// Whether its block reboots or upgrades a host, or holds all of it out.
+    pub(crate) fn takes_host_down(&self, plan: &Plan) -> bool {
+        steps_within(&self.body).any(|step| match &step.kind {
+            StepKind::Command(call) => {
+                let impact = plan.program.impact_of(call, &plan.arguments);
+                impact.takes_host_down || impact.upgrades
+            }
+            StepKind::Losing(services, _) => {
+                services.names_whole_host() && !is_in_install(&plan.program, step)
+            }
+            kind => matches!(kind, StepKind::Reboot(_)),
+        })
+    }
+
     /// Whether the runbook changes nothing after this statement.
     pub(crate) fn is_last_change(&self, plan: &Plan) -> bool {
         let mut changes = plan.steps.iter().filter(|it| it.acts());
@@ -151,12 +165,6 @@ impl OnStep {
     /// `losing $node` compare every host themselves.
     pub(crate) fn compares_each_host(&self, plan: &Plan) -> bool {
         let program = &plan.program;
-        let installs = |step: &Step| {
-            let install = program.verb("packages", "install");
-            install.is_some_and(|it| {
-                program.sets_changed(it) && it.body.iter().any(|it| it.span.holds(step.span))
-            })
-        };
         let is_exempt = |step: &Step| match &step.kind {
             StepKind::Command(call) => {
                 (!call.wants_canary() && program.is_users_text(step.span))
@@ -164,8 +172,7 @@ impl OnStep {
                     || program.impact_of(call, &plan.arguments).takes_host_down
             }
             StepKind::Service(call) => !call.arguments.wants_canary(),
-            // `install` takes a host out only if a package is missing.
-            StepKind::Losing(services, _) => services.names_whole_host() && !installs(step),
+            StepKind::Losing(services, _) => services.names_whole_host() && !is_in_install(program, step),
             StepKind::Reboot(_) | StepKind::Leave(..) | StepKind::Manual { .. } | StepKind::Outage { .. } => {
                 true
             }
@@ -196,4 +203,10 @@ fn services_of<'p>(program: &'p Program, verb: &VerbDefinition) -> Vec<&'p Arc<S
 
 fn is_users_change(program: &Program, call: &CommandCall) -> bool {
     call.acts && call.wants_canary() && !call.may_disconnect && program.is_users_text(call.command.span)
+}
+
+/// `install` takes a host out only if a package is missing.
+fn is_in_install(program: &Program, step: &Step) -> bool {
+    let install = program.verb("packages", "install");
+    install.is_some_and(|it| program.sets_changed(it) && it.body.iter().any(|it| it.span.holds(step.span)))
 }

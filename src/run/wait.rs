@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use futures_util::future::{Either, join_all, select};
 
+use super::change::HostChange;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::overlap::{NextWait, WaitKey};
 use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
+use crate::check::conventions::ON_FIRST_RETURN;
 use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, QUIET_WAIT, RunFailureKind};
@@ -25,6 +27,11 @@ const SHORT_INTERVAL: Duration = Duration::from_secs(1);
 const LONG_INTERVAL: Duration = Duration::from_secs(5);
 /// A `holding` time is cut into at least this many parts, so that a short outage within it is seen.
 const HOLDING_PARTS: u64 = 4;
+/// Most services are up so soon after their start, and until then a host is asked so often.
+const QUICK_START: Duration = Duration::from_secs(2);
+const QUICK_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a restarted service must work on a later host.
+const FOLLOWER_HOLDING: Duration = Duration::from_secs(1);
 /// How long a wait puts up with a guard that cannot be measured at all.
 const UNMEASURED_LIMIT: Duration = Duration::from_secs(15 * 60);
 
@@ -48,7 +55,7 @@ impl Executor<'_> {
             return Ok(Value::text(""));
         };
         let limit = self.duration(context, limit).await?;
-        let needed = match holding {
+        let mut needed = match holding {
             Some(holding) => self.duration(context, holding).await?,
             None => Duration::ZERO,
         };
@@ -57,6 +64,14 @@ impl Executor<'_> {
         let written = describe_test(&test.node);
         let unit = awaited_unit(&written);
         let what = unit.map_or(written.clone(), |it| format!("{it} is active"));
+        let is_watch = context.path.parts().any(|it| it.starts_with(ON_FIRST_RETURN));
+        let is_added = (unit.is_some() || self.plan.program.declared_at(context.span).is_some()) && !is_watch;
+        let change = HostChange::of(self, context).filter(|_| is_added && !needed.is_zero());
+        if change.as_ref().is_some_and(|it| it.has_held(&what)) {
+            needed = Duration::ZERO;
+        } else if is_added && context.turn.is_follower && context.undo.is_none() {
+            needed = needed.min(FOLLOWER_HOLDING);
+        }
         self.reconciler().compare_before_check(context).await?;
         if self.reconciler().awaits_stop_in_vain(context) {
             return Ok(Value::text(""));
@@ -125,6 +140,7 @@ impl Executor<'_> {
             }
             let look = window.look(&verdict, now, needed);
             if look == Look::Enough {
+                change.inspect(|it| it.note_held(&what));
                 for (next, window) in ahead {
                     let windows = &mut self.state.borrow_mut().windows;
                     windows.keep(context.body(), next.key, window);
@@ -202,6 +218,7 @@ impl Executor<'_> {
             }
             let pause = match (look, every) {
                 (Look::HoldsFor(held), _) => while_holding.min(needed.saturating_sub(held)),
+                _ if is_added && waited < QUICK_START && !self.is_simulation() => QUICK_INTERVAL,
                 (_, Some(every)) => every,
                 (_, None) => Duration::from_secs(waited.as_secs() / 60).clamp(SHORT_INTERVAL, LONG_INTERVAL),
             };

@@ -48,7 +48,7 @@ pub(crate) use position::place_values;
 pub(crate) use power::{find_power_command, is_elsewhere, reboots_now, takes_down};
 pub(crate) use programs::{ProgramCall, find_program_calls};
 pub(crate) use read::{read_command, reads_program};
-pub(crate) use sending::{Script, suits_any_shell, text_for_shell};
+pub(crate) use sending::{Script, move_to_input, suits_any_shell, text_for_shell};
 pub(crate) use services::{killed, managed};
 pub(crate) use statuses::{correct_status, is_grep, stops_early};
 pub(crate) use text::{CommandText, NODE, UNKNOWN, is_mark};

@@ -77,9 +77,7 @@ impl Script {
 
     /// Moves the text to a line of standard input, which this returns. No process list or log of sudo shows it there.
     pub fn take_text(&mut self) -> String {
-        let reader = r#"IFS= read -r _qi || exit 125; eval "$(printf %b "$_qi")""#;
-        let text = std::mem::replace(&mut self.text, reader.to_owned());
-        text.replace('\\', r"\\").replace('\n', r"\n") + "\n"
+        move_to_input(&mut self.text)
     }
 
     /// All that `sh` gets.
@@ -94,6 +92,13 @@ impl Script {
             quote(&for_bash)
         )
     }
+}
+
+/// Replaces a program by one that reads it from a line of standard input, and returns that line.
+pub(crate) fn move_to_input(program: &mut String) -> String {
+    let reader = r#"IFS= read -r _qi || exit 125; eval "$(printf %b "$_qi")""#;
+    let text = std::mem::replace(program, reader.to_owned());
+    text.replace('\\', r"\\").replace('\n', r"\n") + "\n"
 }
 
 /// The text with each insertion at its offset. Those at one offset keep their order.

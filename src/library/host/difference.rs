@@ -145,13 +145,21 @@ impl<'w> Watch<'w> {
         found
     }
 
-    /// The enabled units that the runbook has ended.
+    /// Whether its own condition has kept an enabled unit from starting in a new boot.
+    fn is_skipped(&self, unit: &Unit, now: &HostState) -> bool {
+        // Without a test, the result is "no" as well.
+        let is_refused =
+            unit.get("ConditionResult") == "no" && unit.get("ConditionTimestampMonotonic") != "0";
+        is_refused && now.boot != self.before.boot && unit.is_enabled() && unit.is_untried()
+    }
+
+    /// The enabled units that the runbook has ended, or that a boot has skipped.
     pub fn left_stopped(&self, now: &HostState) -> Vec<&str> {
         let units = self.before.lasting_units().filter(|was| {
-            (self.excuse)(was.name()) == Some(Excuse::Ended)
-                && now
-                    .unit(was.name())
-                    .is_some_and(|it| it.is_enabled() && !it.runs() && !it.is_on_demand())
+            now.unit(was.name()).is_some_and(|it| {
+                let is_ended = (self.excuse)(was.name()) == Some(Excuse::Ended);
+                (is_ended || self.is_skipped(it, now)) && it.is_enabled() && !it.runs() && !it.is_on_demand()
+            })
         });
         units.map(Unit::short_name).collect()
     }
@@ -208,7 +216,7 @@ impl<'w> Watch<'w> {
                 () if unit.has_failed() => Some(Difference::Failed(name)),
                 () if unit.is_starting() => Some(Difference::Starting(name)),
                 () if unit.is_missing() => Some(Difference::NotFound(name)),
-                () if was.is_on_demand() => None,
+                () if was.is_on_demand() || self.is_skipped(unit, now) => None,
                 () => Some(Difference::Stopped(name)),
             };
         }

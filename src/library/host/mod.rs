@@ -178,9 +178,28 @@ impl HostState {
     pub fn not_enabled(&self) -> Vec<&str> {
         let units = self.steady_units().filter(|it| it.is_started_by_hand());
         units
-            .filter(|it| it.get("UnitFileState") != "static")
+            .filter(|it| it.get("UnitFileState") != "static" && !it.is_enabled())
             .map(Unit::short_name)
             .collect()
+    }
+
+    /// The units that a boot should start, or else the run.
+    pub fn due_after_boot(&self) -> impl Iterator<Item = &str> {
+        let units = self.steady_units().filter(|it| {
+            it.is_started_by_hand() || (it.is_enabled() && !it.is_on_demand() && !it.is_of_user())
+        });
+        units.map(Unit::name)
+    }
+
+    /// Whether a boot has left one of the earlier reading's units to the run.
+    pub fn has_left_out(&self, name: &str, before: &HostState) -> bool {
+        match before.unit(name).is_some_and(Unit::is_started_by_hand) {
+            true => !self.runs(name),
+            // A unit that somebody has disabled would be missing after each later boot.
+            false => self
+                .unit(name)
+                .is_some_and(|it| it.is_untried() && it.is_enabled()),
+        }
     }
 
     /// The services that run, besides those of the operating system.
@@ -344,7 +363,7 @@ impl Unit {
 
     /// A daemon may have a timer too, but it also starts with the host.
     fn is_job(&self) -> bool {
-        let is_daemon = self.is_enabled() && self.get("Type") != "oneshot";
+        let is_daemon = self.is_enabled() && self.is_wanted() && self.get("Type") != "oneshot";
         let starts_jobs = |trigger: &str| !trigger.ends_with(".socket") || self.name().contains('@');
         !is_daemon && self.list("TriggeredBy").any(starts_jobs)
     }
@@ -403,15 +422,30 @@ impl Unit {
 
     /// Whether a socket or D-Bus starts it, so that it may end when it is idle.
     fn is_on_demand(&self) -> bool {
-        self.has_socket() || (!self.get("BusName").is_empty() && !self.is_enabled())
+        self.has_socket() || (!self.get("BusName").is_empty() && !(self.is_enabled() && self.is_wanted()))
+    }
+
+    /// Whether another unit pulls it in. One that is enabled may have no more than an alias.
+    fn is_wanted(&self) -> bool {
+        let pulled_by = ["WantedBy", "RequiredBy", "BoundBy", "UpheldBy"];
+        pulled_by.iter().any(|it| !self.get(it).is_empty())
+    }
+
+    /// Whether nothing has tried to start it since the boot.
+    fn is_untried(&self) -> bool {
+        let times = ["InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic"];
+        self.get("ActiveState") == "inactive"
+            && !self.is_starting()
+            && !self.is_missing()
+            && times.iter().all(|it| matches!(self.get(it), "" | "0"))
     }
 
     fn is_started_by_hand(&self) -> bool {
-        let pulled_by = ["WantedBy", "RequiredBy", "BoundBy", "UpheldBy"];
-        !self.is_enabled()
+        // The links of `enabled-runtime` are gone after a boot.
+        let is_for_this_boot = self.get("UnitFileState") == "enabled-runtime";
+        (is_for_this_boot || !(self.is_enabled() || self.is_wanted()))
             && !self.is_on_demand()
             && !self.is_of_user()
-            && pulled_by.iter().all(|it| self.get(it).is_empty())
     }
 }
 

@@ -137,7 +137,10 @@ impl Watch<'_> {
         }
         // Containers and single processes have no service of their own.
         let Some(owner) = port.owner(self.before) else {
-            return !self.expects_fewer_ports;
+            // The kernel's own servers have no process. They take any port, and come and go with the mounts.
+            let shows_programs = self.before.ports.iter().any(|it| !it.program.is_empty());
+            let is_of_kernel = shows_programs && port.program.is_empty() && port.group.0.is_empty();
+            return !(self.expects_fewer_ports || is_of_kernel && port.may_be_random(self.before));
         };
         let Some(was) = self.before.unit(&owner) else {
             return !self.is_excused(&owner);

@@ -36,7 +36,16 @@ missing_disks() {
 # A test of nginx would give its temporary folders to the user in the file, although the workers may have another.
 must_pass() {
     command -v "$1" >/dev/null && command -v setpriv >/dev/null || return 0
-    timeout 10 setpriv --bounding-set -chown -- "$@" </dev/null >/dev/null 2>&1 || printf '%s\n' "flaw ${server##*/} \`$*\` fails"
+    began=$(date +%s) || return
+    said=$(timeout 10 setpriv --bounding-set -chown -- "$@" </dev/null 2>&1) && return
+    # nginx has accepted its files by the time that it makes a folder. One that this test has made is still root's, and empty.
+    case $said in
+    *' chown("'*)
+        said=${said#*chown(\"}
+        find "${said%%\"*}" -maxdepth 0 -type d -empty -uid 0 -newerct "@$began" -delete
+        ;;
+    *) printf '%s\n' "flaw ${server##*/} \`$*\` fails" ;;
+    esac
 }
 
 # Has a server test the files that its next start would read. The arguments are its command line.
@@ -87,12 +96,18 @@ test_quota() {
 # day has nothing to do with this work. systemd has made the link of each start since version 236.
 stale_units() {
     changed=$(find /etc/systemd/system /lib/systemd/system -maxdepth 2 ! -type l -cmin -1440 2>/dev/null)
-    changed=$(printf '%s\n' "$changed" | awk -F / '{ sub(/[.]d$/, "", $5) } $5 ~ /^[^ ]*[.]service$/ && !seen[$5]++ { print $5 }') || return
+    changed=$(printf '%s\n' "$changed" | awk -F / '{ sub(/[.]d$/, "", $5) } $5 ~ /^[^ ]*[^@][.]service$/ && !seen[$5]++ { print $5 }') || return
+    [ -n "$changed" ] || return 0
+    # One question is enough for most hosts.
+    case $(systemctl show -p NeedDaemonReload -- $changed 2>/dev/null || echo =yes) in *=yes*) ;; *) return 0 ;; esac
     for unit in $changed; do
         start=/run/systemd/units/invocation:$unit
         [ -L "$start" ] || continue
         state=$(systemctl show -p NeedDaemonReload -- "$unit") || return
         [ "$state" = NeedDaemonReload=yes ] || continue
+        # Since version 255, one `enable --no-reload` gives that answer for every name.
+        state=$(systemctl show -p NeedDaemonReload -- quorate-none.service) || return
+        [ "$state" != NeedDaemonReload=yes ] || return 0
         [ -n "$(find "/etc/systemd/system/$unit" "/etc/systemd/system/$unit.d" "/lib/systemd/system/$unit" "/lib/systemd/system/$unit.d" -cnewer "$start" 2>/dev/null)" ] ||
             printf '%s\n' "flaw $unit $unit has started with its old definition; it needs \`systemctl daemon-reload\` and a restart"
     done

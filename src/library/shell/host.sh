@@ -90,6 +90,8 @@ if command -v ip >/dev/null; then
     }
     # A route with another protocol belongs to the kernel, to DHCP or to a routing daemon.
     routes() { label route -o "$1" route show table all proto boot && label route -o "$1" route show table all proto static; }
+    # The `ip` of BusyBox knows no -V. It ignores the protocol, and so cannot tell these apart.
+    ip -V >/dev/null 2>&1 || routes() { :; }
     # The `ip` of BusyBox has no details, and a kernel may lack IPv6 or rules.
     network=$(
         { label link -o -d link 2>/dev/null || label link -o link; } && label address -o address && routes -4 || exit 1

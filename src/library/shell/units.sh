@@ -9,6 +9,7 @@ echo "boot $boot ${uptime%.*}"
 wanted=Id,Names,LoadState,ActiveState,SubState,UnitFileState,Type,Transient,Slice,NRestarts,Job,BusName,TriggeredBy
 wanted=$wanted,ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic
 wanted=$wanted,WantedBy,RequiredBy,BoundBy,UpheldBy,PartOf,Requires,BindsTo,DropInPaths,FragmentPath,Delegate
+wanted=$wanted,ConditionResult,ConditionTimestampMonotonic
 user='' alias=''
 
 # Without D-Bus, only root can ask systemd.

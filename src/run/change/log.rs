@@ -20,6 +20,8 @@ pub(in crate::run) struct ChangeLog {
     pub(super) has_acted: bool,
     /// Whether a `copy`, `template` or `install` has.
     has_changed_files: bool,
+    /// The conditions that have held for their time since the last act.
+    held: Vec<String>,
     /// The place of a block whose drain waits for `if changed`.
     pub(super) undrained: Option<ExecutionContext>,
     /// The step of each change that was sent.
@@ -52,7 +54,10 @@ pub(super) struct Activation {
 /// Notes in the enclosing blocks that a step acts, or would outside a dry run.
 pub(in crate::run) fn note_acting(run: &Executor<'_>, context: &ExecutionContext) {
     for body in context.bodies.iter().skip(1) {
-        run.state.borrow_mut().changes.entry(*body).or_default().has_acted = true;
+        let mut state = run.state.borrow_mut();
+        let log = state.changes.entry(*body).or_default();
+        log.has_acted = true;
+        log.held.clear();
     }
     let origin = run.plan.program.origin(context.span);
     if [Origin::FILES, Origin::PACKAGES].contains(&origin) && !context.is_cleanup {
@@ -76,6 +81,14 @@ impl HostChange<'_, '_> {
     /// The fact `changed`.
     pub fn has_changed_files(&self) -> bool {
         self.log().has_changed_files
+    }
+
+    pub fn has_held(&self, condition: &str) -> bool {
+        self.log().held.iter().any(|it| it == condition)
+    }
+
+    pub fn note_held(&self, condition: &str) {
+        self.log().held.push(condition.to_owned());
     }
 
     pub fn note_file_change(&self) {

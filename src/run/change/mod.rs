@@ -5,7 +5,7 @@
 //! | survey, once for an `on` | `survey` | the `on` is refused before its first change |
 //! | admit | `admit` | nothing has changed |
 //! | change | the steps; `pools` takes the host out and returns it | roll back |
-//! | check | here: `works`, the comparison and the flaws, then the return, then the `watch` | roll back |
+//! | check | here: `works`, the comparison and the flaws, then the return, then the first host's watch | roll back |
 //! | roll back | `rollback`, from what `log` has noted | the host stays out |
 //! | commit | here: the undos are discarded, and the backups deleted | roll back |
 
@@ -124,7 +124,11 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if let Some(comparison) = was_unwell {
             comparison.demand_pools()?;
         }
-        run.clean_up(outcome, self.take(cleanups, Stage::Watch)).await
+        outcome = run.clean_up(outcome, self.take(cleanups, Stage::Watch)).await;
+        if outcome.is_ok() && self.context.path.bodies().count() == 1 && !self.context.is_cleanup {
+            Box::pin(run.gate().watch().after_block(self.context, on)).await?;
+        }
+        outcome
     }
 
     fn find(&self, cleanups: &Cleanups, stage: Stage) -> Vec<Cleanup> {

@@ -1,5 +1,6 @@
 //! Counts the members of a service against its budget.
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use super::Gate;
@@ -184,18 +185,22 @@ impl Gate<'_, '_> {
         let Some(members) = &target.service.members else {
             return Ok(Counted::of_group(group));
         };
-        let mut inner = self
-            .run
-            .watching(&context.fresh(&target.service.module), &members.rows);
-        inner.is_deciding = true;
-        let counted =
-            self.run
-                .measured_with_cache(&inner, (members.rows.span, &group), |evaluator, frame| {
-                    count_members(evaluator, frame, members, group.clone())
-                });
-        let counted = counted.await;
-        if !inner.replies.is_some_and(|it| it.has_assumed.get()) {
-            return counted;
+        // A simulation that cannot answer once never can, and asking every host before each host is slow.
+        if !self.run.state.borrow().gate.assumed.contains(&target.key()) {
+            let mut inner = self
+                .run
+                .watching(&context.fresh(&target.service.module), &members.rows);
+            inner.is_deciding = true;
+            let counted =
+                self.run
+                    .measured_with_cache(&inner, (members.rows.span, &group), |evaluator, frame| {
+                        count_members(evaluator, frame, members, group.clone())
+                    });
+            let counted = counted.await;
+            if !inner.replies.is_some_and(|it| it.has_assumed.get()) {
+                return counted;
+            }
+            Rc::make_mut(&mut self.run.state.borrow_mut().gate.assumed).insert(target.key());
         }
         let mut down = self.run.assume_members(&target.service.name, &members.rows);
         // The simulation only knows who is down now, and that may have happened after this step.

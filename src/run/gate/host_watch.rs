@@ -43,8 +43,7 @@ impl HostWatch<'_, '_> {
     /// Each outermost `on` has its own first host.
     pub fn begin_rollout(&self) {
         let mut state = self.state();
-        (state.tried, state.failing, state.first_returns, state.first_host) = Default::default();
-        state.unchanged = Rc::default();
+        (state.tried, state.failing, state.first_returns, state.unchanged) = Default::default();
     }
 
     /// The commands of an `on` that are watched on this host.
@@ -74,7 +73,7 @@ impl HostWatch<'_, '_> {
     }
 
     pub fn note_unchanged(&self, node: &NodeName) {
-        self.discard_reading(node);
+        self.take_reading_before_block(node);
         Rc::make_mut(&mut self.state().unchanged).insert(node.clone());
     }
 
@@ -166,9 +165,7 @@ impl HostWatch<'_, '_> {
             if before.is_none() {
                 return;
             }
-            self.state().first_host.get_or_insert(node.clone());
         }
-        let is_follower = self.state().first_host.as_ref() != Some(node);
         let members = members_up(self.0, &there, on, node).await;
         if before.is_none() && members.is_empty() {
             return;
@@ -179,7 +176,7 @@ impl HostWatch<'_, '_> {
                 state: before.map(Rc::new),
                 as_root,
                 spares_modules: true,
-                is_follower,
+                is_follower: context.turn.is_follower,
                 ..Baseline::default()
             },
             command: None,
@@ -195,15 +192,9 @@ impl HostWatch<'_, '_> {
         Some(state.pending.remove(node)?.baseline)
     }
 
-    /// A host that was skipped, or has failed, shows nothing about the block.
-    fn discard_reading(&self, node: &NodeName) {
-        self.state().first_host.take_if(|it| it == node);
-        self.take_reading_before_block(node);
-    }
-
     /// Ends the watch of a block that has failed.
     pub fn give_up(&self, node: &NodeName, on: &OnStep, outcome: &StepOutcome) {
-        self.discard_reading(node);
+        self.take_reading_before_block(node);
         let mut options = on.options.iter();
         let is_accepted = options.any(|it| matches!(it.node, OnOption::Tolerating(_)));
         let mut state = self.state();
@@ -225,7 +216,7 @@ impl HostWatch<'_, '_> {
             return Ok(());
         }
         if is_skipped {
-            self.discard_reading(node);
+            self.take_reading_before_block(node);
         }
         let pending = self.state().pending.get(node).cloned();
         if let (Some(pending), true) = (pending, context.turn.is_only_host)
@@ -398,7 +389,6 @@ impl HostWatch<'_, '_> {
             }),
             (Some(first), _) => Some(Baseline {
                 spares_modules: false,
-                is_follower: false,
                 ..first
             }),
             (None, before) => before,

@@ -10,19 +10,23 @@ use crate::run::progress::Progress;
 use crate::value::{CommandLine, quote};
 
 impl Comparison<'_, '_> {
-    /// Starts the services that ran without being enabled.
+    /// Starts the services that ran without being enabled, and those that the boot has not tried to start.
     pub async fn after_reboot(&self) -> Result<(), Interrupt> {
         let Some(baseline) = self.baseline() else {
             return Ok(());
         };
         if let Some(before) = baseline.state.as_deref() {
             let there = self.context.further("not enabled at boot");
-            self.start(
-                &there,
-                &baseline,
-                before.started_by_hand().collect(),
-                |now, unit| !now.runs(unit),
-            )
+            let units = match self
+                .run
+                .may_probe(&there, self.node, &HostState::command(Some(before)))
+            {
+                true => before.due_after_boot().collect(),
+                false => before.started_by_hand().collect(),
+            };
+            self.start(&there, &baseline, units, |now, unit| {
+                now.has_left_out(unit, before)
+            })
             .await?;
         }
         self.start_behind_sockets(&baseline).await?;
@@ -59,7 +63,7 @@ impl Comparison<'_, '_> {
         there: &ExecutionContext,
         baseline: &Baseline,
         mut units: Vec<&str>,
-        is_due: fn(&HostState, &str) -> bool,
+        is_due: impl Fn(&HostState, &str) -> bool,
     ) -> Result<(), Interrupt> {
         let Some(before) = baseline.state.as_deref() else {
             return Ok(());

@@ -16,6 +16,8 @@ pub(in crate::run) struct GateState {
     pub(super) tokens: Tokens,
     pub(super) watched: WatchedUnits,
     pub(super) hosts: WatchedHosts,
+    /// The services whose members a simulation does not know.
+    pub(super) assumed: Rc<BTreeSet<String>>,
     /// The hosts that have yet to pass their comparison.
     pub(super) baselines: BTreeMap<NodeName, Baseline>,
     /// The commands that have disabled or enabled units. What a runbook has disabled must stay down after a later reboot.
@@ -35,7 +37,7 @@ pub(in crate::run) struct Baseline {
     pub is_unwell: bool,
     /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
     pub spares_modules: bool,
-    /// Whether another host has had the block first. Then the watch for crashes follows a new unit, and nothing waits for it.
+    /// Whether another host has stayed up after the block. Then the watch for crashes follows a new unit, and nothing waits for it.
     pub is_follower: bool,
     /// The services of modules in which the host was up before its block.
     pub members: Vec<ServiceTarget>,
@@ -60,8 +62,6 @@ pub(super) struct WatchedHosts {
     pub unchanged: Rc<BTreeSet<NodeName>>,
     /// And the host that has passed the `watch` of each declared service.
     pub first_returns: BTreeMap<String, NodeName>,
-    /// The host on which a restarted unit must stay up before the block counts as done.
-    pub first_host: Option<NodeName>,
 }
 
 #[derive(Debug, Clone)]

@@ -27,6 +27,8 @@ pub(super) struct Turn {
     is_rollout: bool,
     /// Whether the current `on` has no other host.
     pub is_only_host: bool,
+    /// Whether a host with the same services has stayed up after this block.
+    pub is_follower: bool,
     /// Whether its block does more than change files. It is set only where a verb may ask for it.
     pub activates: bool,
     /// Whether an earlier attempt has begun the block of this host. It is set only where a verb may ask for it.

@@ -77,6 +77,7 @@ impl Executor<'_> {
                 .is_some_and(|it| it.is_resumed() && it.has_reached(&path));
             inner.turn.activates = on.activates(self.plan);
         }
+        inner.turn.is_follower = self.gate().watch().has_canary(context.step, &node);
         let watched = watch.commands(&inner, on, &node);
         inner.turn.watched = watched.iter().map(|it| it.command.span).collect();
         if changes_host && !is_left_out && included.is_ok() && watch.may_compare(&inner, on) {

@@ -47,9 +47,9 @@ use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
 use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
 use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login};
-use crate::library::UNIT_PROGRAM;
+use crate::library::{UNIT_PROGRAM, searches_processes};
 use crate::messages;
-use crate::shell::{Script, WARNING_MARK, correct_status};
+use crate::shell::{Script, WARNING_MARK, correct_status, move_to_input};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
@@ -63,6 +63,9 @@ use text::{As, LONGEST, is_plain_command, new_mark, write_sent};
 
 /// How often the password of `sudo` is asked for.
 const ATTEMPTS: usize = 3;
+
+/// A longer command goes through standard input, since sudo logs all its arguments.
+const LONGEST_LOGGED: usize = 300;
 
 /// How hosts are reached, beside what the inventory says.
 pub struct SshOptions {
@@ -492,13 +495,16 @@ impl SshTransport {
         let text = split
             .as_ref()
             .map_or(request.command.as_str(), |split| &split.text);
-        let (command, input) = self.complete(request, text, who).map_err(Lost::NotRun)?;
+        let (mut command, mut input) = self.complete(request, text, who).map_err(Lost::NotRun)?;
+        if is_relayed(request) {
+            command = relay_output(&command);
+        }
+        if matches!(who, As::Root | As::RootByPassword) && command.len() > LONGEST_LOGGED {
+            let input = input.get_or_insert_with(|| Secret::new("").into());
+            input.text = Secret::new(move_to_input(&mut command) + input.text.reveal());
+            command.insert_str(0, &self.label(&request.command));
+        }
         let input = input.as_ref();
-        let command = if is_relayed(request) {
-            relay_output(&command)
-        } else {
-            command
-        };
         let sent = write_sent(
             split.as_ref().map_or("", |split| &split.check),
             &command,
@@ -603,6 +609,18 @@ impl SshTransport {
             ..request.clone()
         };
         self.local.carry_out_here(&completed, self.ends(request)).await
+    }
+
+    /// What sudo is to log of a command that arrives on standard input: the user's own text, or the title of ours.
+    fn label(&self, command: &CommandLine) -> String {
+        let text = match command.is_own {
+            true => command.as_str().to_owned(),
+            false => command.to_string().chars().take(80).collect(),
+        };
+        match self.has_secret(command) || searches_processes(&text) {
+            true => String::new(),
+            false => format!(": {}; ", quote(&text)),
+        }
     }
 
     fn has_secret(&self, command: &CommandLine) -> bool {

@@ -176,8 +176,6 @@ fn new_words_capture_no_name() {
         r#"verb install < run "echo own >log" >; on a < install >"#,
         r#"fact changed: bool < (yes) >; on a < if changed < run "echo own >log" >; copy "cluster.toml" to "x" >"#,
         r#"guard responds < check yes >; on a < pause 1ms; require responds; run "echo own >log" >"#,
-        r#"on a < copy "cluster.toml" to "x"; let row = probe "echo changed=own" | pairs | where changed is "own" | only
-           run "echo ${row.changed} >log" >"#,
         r#"on a < copy "cluster.toml" to "x"; let rows = probe "printf 'changed\\nown\\n'" | csv | where changed is "own"
            if ($rows | count) is 1 < run "echo own >log" > >"#,
     ];

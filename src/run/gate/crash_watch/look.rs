@@ -1,4 +1,4 @@
-//! Looks at the watched units: before another host goes down, and at the end of the run.
+//! Looks at the watched units: after the first host, before another one goes down, and at the end of the run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,9 +22,7 @@ use super::{CrashWatch, is_pattern};
 /// The name for `--override`.
 pub(crate) const CRASH_LOOP: &str = "crash-loop";
 
-/// A run ends only when each unit has run for so long.
-const PROBATION: Duration = Duration::from_secs(25);
-/// It waits so long for a unit that is still starting.
+/// A run waits so long for a unit that is still starting.
 const PATIENCE: Duration = Duration::from_secs(5 * 60);
 /// While the run goes on, a unit is looked at for so long, and once more after that.
 const WATCH: Duration = Duration::from_secs(60);
@@ -63,12 +61,24 @@ impl CrashWatch<'_, '_> {
 
     /// The look at the end of a run. It waits until each unit has had its time; the prompt looks again at its next line.
     pub async fn look_last(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
+        match self.0.is_runbook && !self.0.is_dry_run() {
+            true => self.wait_out(context, |_, _| true, || false).await,
+            false => self.look(context, |_, _| true, true).await.map(drop),
+        }
+    }
+
+    /// Looks at these units until each has had its time, or until that `is_needless`.
+    pub(super) async fn wait_out(
+        &self,
+        context: &ExecutionContext,
+        is_due: impl Fn(&NodeName, &Watched) -> bool,
+        is_needless: impl Fn() -> bool,
+    ) -> Result<(), Interrupt> {
         let (run, mut has_told) = (self.0, false);
-        loop {
-            let seen = self.look(context, |_, _| true, true).await?;
-            let last = seen.iter().max_by_key(|it| it.time_left);
-            let Some(last) = last.filter(|_| run.is_runbook && !run.is_dry_run()) else {
-                return Ok(());
+        while !is_needless() {
+            let seen = self.look(context, &is_due, true).await?;
+            let Some(last) = seen.iter().max_by_key(|it| it.time_left) else {
+                break;
             };
             if last.time_left.is_zero() {
                 let mut unproven = seen.iter().filter(|it| it.health != Health::Running);
@@ -85,6 +95,7 @@ impl CrashWatch<'_, '_> {
             run.wait_unless_interrupted(context, "the restarted units stay up", pause)
                 .await?;
         }
+        Ok(())
     }
 
     /// Refuses for a unit that has crashed or ended, and returns the others.
@@ -213,7 +224,7 @@ impl CrashWatch<'_, '_> {
                     .saturating_sub(age),
                 // Without systemd, nothing starts a service again, and its own waits must do.
                 _ if host.as_ref().is_some_and(|it| !it.has_systemd()) => Duration::ZERO,
-                _ => PROBATION.saturating_sub(age),
+                _ => watched.probation.saturating_sub(age),
             };
             seen.push(Sighting {
                 key: (node.clone(), key),

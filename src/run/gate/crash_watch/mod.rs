@@ -1,6 +1,7 @@
 //! Looks again at the units that the work has restarted, also if no module knows them. A service can pass every wait, and
 //! crash while the run is on the next host.
 
+mod canary;
 mod look;
 pub(super) mod watched;
 

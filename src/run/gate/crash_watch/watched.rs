@@ -1,13 +1,14 @@
 //! What the watch remembers of each unit.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 use std::time::Duration;
 
 use crate::check::meet;
 use crate::inventory::NodeName;
 use crate::journal::StepPlace;
 use crate::library::RestartedUnit;
-use crate::plan::ServiceTarget;
+use crate::plan::{ServiceTarget, StepId};
 use crate::run::execution_context::ExecutionContext;
 use crate::shell::Ended;
 
@@ -19,7 +20,12 @@ pub(in crate::run::gate) struct WatchedUnits {
     pub(super) stopped: BTreeSet<(NodeName, String)>,
     /// The hosts that have booted, each with the units that were stopped or restarted since.
     pub(super) booted: BTreeMap<NodeName, Vec<String>>,
+    /// For each `on`, the sets of services whose first host has stayed up.
+    pub(super) proven: Rc<BTreeSet<(StepId, Vec<String>)>>,
 }
+
+/// For how long a unit must run before it counts as up for good.
+const PROBATION: Duration = Duration::from_secs(25);
 
 #[derive(Debug, Clone)]
 pub(super) struct Watched {
@@ -31,6 +37,8 @@ pub(super) struct Watched {
     pub(super) place: StepPlace,
     pub(super) as_root: bool,
     pub(super) since: Duration,
+    /// It must run for so long before the run ends.
+    pub(super) probation: Duration,
     /// The last look holds until then.
     pub(super) fresh_until: Duration,
     /// Whether its own host is working on it, so that other hosts must not judge it.
@@ -60,6 +68,7 @@ impl Watched {
             },
             as_root: context.as_root,
             since,
+            probation: PROBATION,
             fresh_until: Duration::ZERO,
             is_paused: false,
             may_be_off: false,
