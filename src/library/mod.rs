@@ -43,16 +43,14 @@ pub(crate) use declared::{
 };
 pub(crate) use error::{FilterError, show_line};
 pub(crate) use host::{
-    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostChanges, HostState,
-    READS_HOST, RestartedUnit, Watch,
+    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostState, READS_HOST,
+    RestartedUnit, Watch,
 };
 pub(crate) use jinja::{RenderError, render};
 pub(crate) use lock::{
     LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file,
 };
-pub(crate) use observer::{
-    OBSERVER_MARK, Observation, observe, observe_host, observer_word, searches_processes,
-};
+pub(crate) use observer::{OBSERVER_MARK, Observation, observe, observer_word, searches_processes};
 pub(crate) use pattern::read_regex;
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub(crate) use stdlib::{is_private_name, modules_declaring};

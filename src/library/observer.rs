@@ -1,27 +1,16 @@
 //! Detects on a host which services a command has restarted, in the same round trip.
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use super::HostChanges;
-use crate::value::{quote, with_environment};
+use crate::value::quote;
 
 /// Starts each line that the observer adds to a command's standard error.
 pub(crate) const OBSERVER_MARK: &str = "quorate-observed: ";
 
-pub(crate) static OBSERVER_PROGRAM: LazyLock<String> =
-    LazyLock::new(|| in_one_line(include_str!("shell/observe.sh")));
-static HOST_OBSERVER_PROGRAM: LazyLock<String> = LazyLock::new(|| {
-    in_one_line(concat!(
-        include_str!("shell/programs.sh"),
-        include_str!("shell/observe_host.sh")
-    ))
-});
-
-fn in_one_line(program: &str) -> String {
-    let lines = program.lines().map(str::trim);
+static OBSERVER_PROGRAM: LazyLock<String> = LazyLock::new(|| {
+    let lines = include_str!("shell/observe.sh").lines().map(str::trim);
     Vec::from_iter(lines.filter(|line| !line.starts_with('#'))).join(" ")
-}
+});
 
 /// Quotes each letter by itself. Otherwise a `pkill -f etcd` in the observed command would match the observer.
 pub(crate) fn observer_word(text: &str) -> String {
@@ -42,27 +31,13 @@ pub(crate) fn observe(command: &str, services: &str) -> String {
     format!("set -- {} {services}; {}", quote(command), *OBSERVER_PROGRAM)
 }
 
-/// Wraps a command, so that the host reports all units, programs and listening sockets that it changes. The command sets the
-/// node's `environment` itself.
-pub(crate) fn observe_host(command: &str, environment: &BTreeMap<String, String>) -> String {
-    let command = if searches_processes(command) {
-        observer_word(command)
-    } else {
-        quote(command).to_string()
-    };
-    let prepare = with_environment(":", environment);
-    format!(
-        "set -- {command}; prepare() {{ {prepare}; }}; {}",
-        *HOST_OBSERVER_PROGRAM
-    )
-}
-
 /// What a command did to services, by their keys. A restarted service is in both lists.
 #[derive(Debug, Default)]
 pub(crate) struct Observation {
     pub ended: Vec<String>,
     pub launched: Vec<String>,
-    pub host: HostChanges,
+    /// The plain units that it has stopped or restarted on a simulated host.
+    pub interrupted: Vec<String>,
 }
 
 impl Observation {
@@ -76,8 +51,7 @@ impl Observation {
             match errors[start + OBSERVER_MARK.len()..end].trim().split_once(' ') {
                 Some(("ended", key)) => found.ended.push(key.to_owned()),
                 Some(("launched", key)) => found.launched.push(key.to_owned()),
-                Some(("lost", item)) => found.host.lost.push(item.to_owned()),
-                Some(("new", item)) => found.host.new.push(item.to_owned()),
+                Some(("interrupted", unit)) => found.interrupted.push(unit.to_owned()),
                 _ => {}
             }
             errors.replace_range(start..end, "");

@@ -15,7 +15,7 @@ messages! {
     perhaps_running(service, node) =
         "{service} was told to stop on {node}, but the status command does not report it as stopped";
     taken_down_by_command(service) = "this command restarted or stopped {service}, so the guards for that service apply from now on";
-    disturbed_by_command(what) = "this command restarted or stopped {what}, so it counts as a restart from now on";
+    disturbed_by_block(what) = "this block restarted or stopped {what}, so it counts as a restart from now on";
     disturbed_by_probe(what) = "{what} restarted or stopped working during the command, and no guard applied; check it now, and pass --act or --rolling for a command that changes something";
     keeps_half_up(group, most) = "this would take more than half of `{group}` down at once, so one host goes first, and then at most {most} at a time";
     compared_later(difference) = "{difference}; that must change before the run ends, or before another host runs the same command";

@@ -12,7 +12,7 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, error_summary};
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut};
-use crate::library::{HostChanges, Observation};
+use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
 use crate::shell::{OPEN_OUTPUT_MARK, OrderKind, read_orders, starts_units, take_warnings};
@@ -74,7 +74,6 @@ pub(super) struct Act {
     pub observation: Cell<Option<Observation>>,
     /// Whether any reply has come.
     pub has_reply: Cell<bool>,
-    pub host_changes: Cell<Option<HostChanges>>,
 }
 
 impl Act {
@@ -94,7 +93,6 @@ impl Act {
             preview: None,
             observation: Cell::default(),
             has_reply: Cell::default(),
-            host_changes: Cell::default(),
         }
     }
 }
@@ -134,11 +132,10 @@ impl Executor<'_> {
         let observed = self.observed_services(context, call);
         let watch = self.gate().host_watch();
         if watch.doubts(context, call) {
-            act.command.observes_host = true;
             return Box::pin(watch.send_probe(context, call, &act)).await;
         }
-        act.command.observes_host = watch.applies(context, call);
-        if act.command.observes_host {
+        let is_watched = watch.applies(context, call);
+        if is_watched {
             Box::pin(watch.before_command(context, call)).await?;
         }
         let outcome = if observed.is_empty() {
@@ -146,8 +143,8 @@ impl Executor<'_> {
         } else {
             Box::pin(self.observed_command(context, call, &mut act, observed)).await
         };
-        if act.command.observes_host {
-            Box::pin(watch.after_command(context, call, &act)).await;
+        if is_watched && act.has_reply.get() {
+            Box::pin(watch.after_command(context, call)).await;
         }
         outcome
     }
@@ -394,11 +391,12 @@ impl Executor<'_> {
             context.note_assumed(context.node());
         }
         if let Ok(outcome) = &mut replied
-            && (act.command.observed.is_some() || act.command.observes_host)
+            && (act.command.observed.is_some() || self.is_simulation())
         {
-            let mut observation = Observation::take_from(&mut outcome.errors);
-            let changes = std::mem::take(&mut observation.host);
-            act.host_changes.set(Some(changes));
+            let observation = Observation::take_from(&mut outcome.errors);
+            self.gate()
+                .host_watch()
+                .note_interrupted(context, &observation.interrupted);
             act.observation
                 .set((outcome.errors.len() < WHOLE_ERRORS).then_some(observation));
         }

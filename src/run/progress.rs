@@ -8,6 +8,16 @@ use crate::journal::EventKind;
 
 /// How often a wait that sees no change says that it goes on.
 pub(super) const SAY_EVERY: Duration = Duration::from_secs(60);
+const LOOK_EVERY: Duration = Duration::from_secs(2);
+
+/// What one look has shown.
+pub(super) enum Look {
+    Clear,
+    /// A fault that may pass.
+    Pending(String),
+    /// One that will not.
+    Final(String),
+}
 
 pub(super) struct Progress<'p, 'w> {
     run: &'p Executor<'w>,
@@ -58,12 +68,24 @@ impl<'p, 'w> Progress<'p, 'w> {
         }
     }
 
-    pub async fn pause(&mut self, length: Duration, reason: String) -> Result<(), Interrupt> {
-        self.report(reason);
-        let pause = self.run.pause(self.context, length);
-        self.run
-            .wait_unless_interrupted(self.context, &self.what, pause)
-            .await
+    /// Looks until nothing is wrong, and returns the fault that has remained. `look` gets the time that has passed.
+    pub async fn until_clear(
+        mut self,
+        mut look: impl AsyncFnMut(Duration) -> Result<Look, Interrupt>,
+    ) -> Result<Option<String>, Interrupt> {
+        let fault = loop {
+            match look(self.waited()).await? {
+                Look::Clear => break None,
+                Look::Pending(fault) if !self.is_over() => self.report(fault),
+                Look::Pending(fault) | Look::Final(fault) => break Some(fault),
+            }
+            let pause = self.run.pause(self.context, LOOK_EVERY);
+            self.run
+                .wait_unless_interrupted(self.context, &self.what, pause)
+                .await?;
+        };
+        self.end(fault.is_none());
+        Ok(fault)
     }
 
     pub fn end(self, came: bool) {

@@ -213,7 +213,12 @@ pub(crate) fn correct_status(command: &CommandLine, status: i32, errors: &str) -
         let mut own = words(statement)
             .into_iter()
             .map(|(_, word)| own_name(word.span.slice(source)));
-        own.any(|word| word == "sudo") && name_of(statement, source).is_some_and(|name| names.contains(&name))
+        // These programs only test sudo itself.
+        own.any(|word| word == "sudo")
+            && own
+                .find(|word| !word.starts_with('-'))
+                .is_some_and(|it| !["true", "id", "whoami"].contains(&it))
+            && name_of(statement, source).is_some_and(|name| names.contains(&name))
     };
     if SUDO_REFUSAL.is_match(errors) && statements.iter().any(calls_sudo) {
         return 126;

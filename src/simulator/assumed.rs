@@ -51,7 +51,7 @@ impl SimulatedCluster {
         }
     }
 
-    /// The lines with which a real host reports the units that a command has ended.
+    /// Names the units that a command has ended. Two readings of a real host would show them.
     pub(super) fn end_host_watch(&self, host: usize) -> String {
         let models = self.models.borrow();
         let units = models
@@ -59,7 +59,7 @@ impl SimulatedCluster {
             .filter_map(|it| it.interrupted.borrow_mut().remove(&host));
         units
             .flatten()
-            .map(|it| format!("{OBSERVER_MARK}lost unit {it}\n"))
+            .map(|it| format!("{OBSERVER_MARK}interrupted {it}\n"))
             .collect()
     }
 

@@ -276,11 +276,12 @@ impl SimulatedCluster {
         };
         let input = self.read_input(request);
         let before = request.command.observed.as_ref().map(|_| self.processes(host));
-        if request.command.observes_host {
+        let is_watched = request.command.is_own && request.path.is_command();
+        if is_watched {
             self.begin_host_watch(host);
         }
         let mut outcome = shell.run(request.command.as_str(), &input).await;
-        let lost = request.command.observes_host.then(|| self.end_host_watch(host));
+        let lost = is_watched.then(|| self.end_host_watch(host));
         if let Ok(outcome) = &mut outcome {
             outcome.errors.extend(lost);
             outcome.errors.extend(before.map(|it| self.observe(host, &it)));

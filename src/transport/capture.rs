@@ -300,7 +300,7 @@ mod tests {
 
     #[test]
     fn observers_line_survives_a_long_stream() {
-        let line = format!("{}lost unit shop.service\n", super::OBSERVER_MARK);
+        let line = format!("{}ended shop\n", super::OBSERVER_MARK);
         for length in [
             STREAM_LIMIT - 25,
             STREAM_LIMIT - 3,

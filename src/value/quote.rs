@@ -53,8 +53,6 @@ pub struct CommandLine {
     pub(crate) kind: CommandKind,
     /// The services to observe while it runs, as arguments of the observer.
     pub(crate) observed: Option<Arc<str>>,
-    /// Whether the host also reports the units and listening sockets that it changes.
-    pub(crate) observes_host: bool,
     pub(crate) transfer: Option<Arc<Transfer>>,
     pub(crate) shell: Shell,
     /// The variables of the shell that hold its values of type `secret`.
@@ -115,6 +113,8 @@ pub(crate) enum CommandKind {
     NewLogin,
     /// A new login will follow, so this is the time to find out whether one is possible at all.
     BeforeNewLogin,
+    /// That command, sent before its turn. Its answer serves if the turn comes soon.
+    ReadingAhead,
 }
 
 impl CommandKind {
@@ -132,7 +132,6 @@ impl CommandLine {
             user: None,
             kind: CommandKind::Plain,
             observed: None,
-            observes_host: false,
             transfer: None,
             shell: Shell::Sh,
             secrets: Vec::new(),

@@ -1,8 +1,8 @@
 //! What any host runs, whether or not a module knows it: units, programs, listening sockets, mounts, addresses and routes.
 
-mod changes;
 mod control_group;
 mod difference;
+mod disturbed;
 mod mounts;
 mod network;
 mod ports;
@@ -12,11 +12,10 @@ mod sockets;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
-pub(crate) use changes::HostChanges;
 pub(crate) use difference::{Difference, Excuse, Watch};
 use mounts::Mount;
 use network::Network;
@@ -72,6 +71,8 @@ pub(crate) struct HostState {
     units: Vec<Unit>,
     programs: Vec<Process>,
     ports: Vec<Port>,
+    /// The name of each port with the inode of a socket on it. A server that starts again has new ones.
+    listeners: BTreeSet<(String, String)>,
     sockets: Vec<Socket>,
     ephemeral: Option<RangeInclusive<u16>>,
     mounts: BTreeMap<String, Mount>,
@@ -105,12 +106,7 @@ impl HostState {
     pub fn command(earlier: Option<&HostState>) -> CommandLine {
         let units = earlier.iter().flat_map(|it| it.lasting_units()).map(Unit::name);
         let paths = earlier.iter().flat_map(|it| &it.written).map(String::as_str);
-        HostState::command_with(units.chain(paths))
-    }
-
-    /// The same with these units, which systemd may have forgotten.
-    pub fn command_with<'u>(units: impl Iterator<Item = &'u str>) -> CommandLine {
-        let names: String = units.map(|it| format!(" {}", quote(it))).collect();
+        let names: String = units.chain(paths).map(|it| format!(" {}", quote(it))).collect();
         CommandLine::from_quoted(format!(
             "{READS_HOST}set --{names}\n{}{}",
             *UNITS_PROGRAM, *HOST_PROGRAM
@@ -154,6 +150,7 @@ impl HostState {
                 ["shutdown"] => state.is_shutdown_due = true,
                 ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
                 ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
+                ["listener", port, inode] => _ = state.listeners.insert((port.into(), inode.into())),
                 ["program", ref words @ ..] => state.programs.extend(Process::read(words)),
                 [kind @ ("socket" | "unlinked"), path, ref group @ ..] => {
                     state
@@ -422,7 +419,8 @@ impl Unit {
 
     /// Whether a socket or D-Bus starts it, so that it may end when it is idle.
     fn is_on_demand(&self) -> bool {
-        self.has_socket() || (!self.get("BusName").is_empty() && !(self.is_enabled() && self.is_wanted()))
+        let starts_at_boot = self.is_enabled() && self.is_wanted();
+        self.has_socket() || (!self.get("BusName").is_empty() && !starts_at_boot)
     }
 
     /// Whether another unit pulls it in. One that is enabled may have no more than an alias.

@@ -97,12 +97,14 @@ test_quota() {
 stale_units() {
     changed=$(find /etc/systemd/system /lib/systemd/system -maxdepth 2 ! -type l -cmin -1440 2>/dev/null)
     changed=$(printf '%s\n' "$changed" | awk -F / '{ sub(/[.]d$/, "", $5) } $5 ~ /^[^ ]*[^@][.]service$/ && !seen[$5]++ { print $5 }') || return
-    [ -n "$changed" ] || return 0
+    # systemd loads a stopped unit to answer for it, which takes long after an upgrade of many.
+    set --
+    for unit in $changed; do [ ! -L "/run/systemd/units/invocation:$unit" ] || set -- "$@" "$unit"; done
+    [ $# != 0 ] || return 0
     # One question is enough for most hosts.
-    case $(systemctl show -p NeedDaemonReload -- $changed 2>/dev/null || echo =yes) in *=yes*) ;; *) return 0 ;; esac
-    for unit in $changed; do
+    case $(systemctl show -p NeedDaemonReload -- "$@" 2>/dev/null || echo =yes) in *=yes*) ;; *) return 0 ;; esac
+    for unit; do
         start=/run/systemd/units/invocation:$unit
-        [ -L "$start" ] || continue
         state=$(systemctl show -p NeedDaemonReload -- "$unit") || return
         [ "$state" = NeedDaemonReload=yes ] || continue
         # Since version 255, one `enable --no-reload` gives that answer for every name.

@@ -25,6 +25,7 @@ if command -v ss >/dev/null; then
         sub(/^[^\/]*/, "", owner)
         line = "port " $1 " " port " " ($5 ~ /^(127[.]|[[]?::1]?:|[[]?::ffff:127[.])/ ? "local" : "public") " " program owner
         if ($1 ~ /^u_s/) line = "socket " $5 " " owner
+        else if (match($0, /ino:[0-9]+/)) print "listener", $1 "/" port, substr($0, RSTART + 4, RLENGTH - 4)
         if (!seen[line]++) print line
     }') || exit 1
     printf '%s\n' "$sockets" | while read -r kind name rest; do
@@ -83,11 +84,7 @@ df -Pk / $disks 2>/dev/null | awk 'NR > 1 && $2 > 200000 && $4 < 10000 && $3 > 0
 flaws "$@" || exit 1
 
 if command -v ip >/dev/null; then
-    label() {
-        kind=$1
-        shift
-        lines=$(ip "$@") && printf '%s\n' "$lines" | awk -v kind="$kind" 'NF { print kind, $0 }'
-    }
+    label() { echo "= $1" && shift && ip "$@"; }
     # A route with another protocol belongs to the kernel, to DHCP or to a routing daemon.
     routes() { label route -o "$1" route show table all proto boot && label route -o "$1" route show table all proto static; }
     # The `ip` of BusyBox knows no -V. It ignores the protocol, and so cannot tell these apart.
@@ -100,6 +97,9 @@ if command -v ip >/dev/null; then
     ) || exit 1
     printf '%s\n' "$network" | awk '
         function after(word,    at) { for (at = 2; at < NF; at++) if ($at == word) return $(at + 1) }
+        $1 == "=" { kind = substr($0, 3); next }
+        !NF { next }
+        { $0 = kind " " $0 }
         $1 == "link" {
             sub(/[@:].*/, "", $3); print "link", $3
             if (/\\ +veth /) is_veth[$3] = 1

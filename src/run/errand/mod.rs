@@ -23,7 +23,7 @@ use super::executor::Executor;
 use super::gate::Baseline;
 use super::gate::comparison::Comparison;
 use super::gate::overrides::TAKEN_OUT;
-use super::progress::Progress;
+use super::progress::{Look, Progress};
 use crate::check::VerbDefinition;
 use crate::check::conventions::{ON_LEAVE_POOLS, ON_PUT_BACK, is_called_by_name};
 use crate::inventory::{Absence, Errand, LEAVING, NodeName, OUT, UNKNOWN};
@@ -40,7 +40,6 @@ pub(crate) use store::AbsenceStore;
 
 /// How long `put-back` waits for a host that may be booting.
 const BOOT_PATIENCE: Duration = Duration::from_secs(30);
-const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 pub(super) struct HostErrand<'c, 'w> {
     run: &'c Executor<'w>,
@@ -391,17 +390,17 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     }
 
     async fn await_host(&self) -> Result<(), Interrupt> {
-        let mut progress = Progress::new(self.run, self.context, "the host answers", BOOT_PATIENCE);
-        while let Err(why) = self.run.boot_id(self.context, &self.node).await {
-            if progress.is_over() || self.run.is_dry_run() {
-                progress.end(false);
-                let message = format!("{} does not answer: {why}", self.node);
-                return Err(self.context.fail(RunFailureKind::Unreachable, message));
-            }
-            progress.pause(LOOK_EVERY, why).await?;
-        }
-        progress.end(true);
-        Ok(())
+        let look = async |_| match self.run.boot_id(self.context, &self.node).await {
+            Ok(_) => Ok(Look::Clear),
+            Err(why) if self.run.is_dry_run() => Ok(Look::Final(why)),
+            Err(why) => Ok(Look::Pending(why)),
+        };
+        let progress = Progress::new(self.run, self.context, "the host answers", BOOT_PATIENCE);
+        let Some(why) = progress.until_clear(look).await? else {
+            return Ok(());
+        };
+        let message = format!("{} does not answer: {why}", self.node);
+        Err(self.context.fail(RunFailureKind::Unreachable, message))
     }
 
     async fn await_records(&self) -> Result<(), Interrupt> {

@@ -11,22 +11,21 @@ use futures_util::stream::{self, StreamExt};
 use super::Baseline;
 use super::crash_watch::CrashWatch;
 use super::excuses::Excuses;
-use super::host_reading::{probe, read, read_host, read_logs};
+use super::host_reading::{probe, read, read_host, read_logs, why_no_login};
 use super::members::find_lost_member;
-use crate::evaluate::{Reply, error_summary};
+use crate::evaluate::Reply;
 use crate::inventory::NodeName;
 use crate::journal::{BEFORE_THE_WORK, EventKind, RunFailureKind};
-use crate::library::{Difference, Excuse, HostState};
+use crate::library::{Difference, Excuse, HostState, Watch};
 use crate::messages;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
-use crate::run::progress::Progress;
+use crate::run::progress::{Look, Progress};
 use crate::value::{CommandKind, CommandLine, quote};
 
 /// The name for `--override`.
 pub(crate) const HOST_DIFFERS: &str = "host-differs";
 
-pub(super) const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// How long a host may take to start its services and open their ports.
 const PATIENCE: Duration = Duration::from_secs(5 * 60);
 /// How long a service may be down, or sshd refuse logins, between the stop and the start of a restart.
@@ -40,6 +39,23 @@ pub(super) struct Fault {
     /// The last lines of the units concerned, each after a line end.
     pub log: String,
     pub has_lost_login: bool,
+}
+
+impl Fault {
+    pub fn new(message: String, log: String) -> Fault {
+        Fault {
+            message,
+            log,
+            has_lost_login: false,
+        }
+    }
+
+    fn of_login(message: String) -> Fault {
+        Fault {
+            has_lost_login: true,
+            ..Fault::new(message, String::new())
+        }
+    }
 }
 
 pub(in crate::run) struct Comparison<'c, 'w> {
@@ -141,11 +157,8 @@ impl<'c, 'w> Comparison<'c, 'w> {
                     return Ok(Some(fault));
                 }
                 let lost = find_lost_member(self.run, there, &baseline).await?;
-                Ok(lost.map(|it| Fault {
-                    message: messages::host_differs(self.node, &it),
-                    log: "\n`quorate status` shows the members".to_owned(),
-                    has_lost_login: false,
-                }))
+                let advice = "\n`quorate status` shows the members".to_owned();
+                Ok(lost.map(|it| Fault::new(messages::host_differs(self.node, &it), advice)))
             })
             .await?;
         }
@@ -301,24 +314,15 @@ impl<'c, 'w> Comparison<'c, 'w> {
             excuses.of(name)
         };
         let mut watch = excuses.watch(before, &excuse);
-        let mut progress = Progress::new(self.run, there, "the host is as before", patience);
-        let mut elsewhere = Vec::new();
-        loop {
-            let (mut found, is_booting, now) = match self.read_again(there, baseline).await {
-                Ok(now) => (watch.look(&now), now.is_booting(), now),
-                Err(why) if progress.waited() < SHORT_PATIENCE.min(patience) => {
-                    progress.pause(LOOK_EVERY, why).await?;
-                    continue;
-                }
-                Err(why) => {
-                    progress.end(false);
-                    return Ok(Some(Fault {
-                        message: format!("the state of {} can no longer be read: {why}", self.node),
-                        log: String::new(),
-                        has_lost_login: true,
-                    }));
-                }
+        let (mut found, mut elsewhere) = (Vec::new(), Vec::new());
+        let look = async |waited: Duration| {
+            found.clear();
+            let now = match self.read_again(there, baseline).await {
+                Ok(now) => now,
+                Err(why) if waited < SHORT_PATIENCE => return Ok(Look::Pending(why)),
+                Err(why) => return Ok(Look::Final(why)),
             };
+            found = watch.look(&now);
             if baseline.is_follower {
                 let is_watched = |name: &str| now.restarted_since(before).any(|(unit, _)| unit == name);
                 found.retain(|it| !matches!(it, Difference::Unsteady(name) if is_watched(name)));
@@ -332,41 +336,35 @@ impl<'c, 'w> Comparison<'c, 'w> {
                 }
             }
             found.retain(|it| !elsewhere.contains(it));
-            let is_final = |it: &Difference| match it {
-                Difference::CrashLoop(_) | Difference::Shutdown => true,
-                Difference::Failed(_) => !is_booting,
-                Difference::Stopped(_) | Difference::NotFound(_) | Difference::Full(_) => {
-                    !is_booting && progress.waited() >= SHORT_PATIENCE
-                }
-                // A service that has only just started may be about to mount it.
-                Difference::Mount(_) | Difference::ReadOnly(_) => {
-                    !is_booting
-                        && progress.waited() >= SHORT_PATIENCE
-                        && found.iter().all(|it| it.unit().is_none())
-                }
-                _ => false,
+            let Some(first) = found.first() else {
+                self.accept(baseline, &watch, (before, &now));
+                return Ok(Look::Clear);
             };
-            match found.first() {
-                None => {
-                    progress.end(true);
-                    self.note_flaws(baseline, &now);
-                    let stopped = watch.left_stopped(&now);
-                    if !stopped.is_empty() {
-                        self.note(format!("enabled, but left stopped: {}", stopped.join(", ")));
-                    }
-                    for (name, unit) in now.restarted_since(before) {
-                        CrashWatch(self.run).add_unit(self.context, name, unit, baseline.as_root);
-                    }
-                    return Ok(None);
-                }
-                Some(first) if !progress.is_over() && !found.iter().any(is_final) => {
-                    progress.pause(LOOK_EVERY, first.to_string()).await?;
-                }
-                Some(_) => {
-                    progress.end(false);
-                    return Ok(Some(self.describe(there, baseline, found).await));
-                }
+            if is_final(&found, now.is_booting(), waited) {
+                return Ok(Look::Final(first.to_string()));
             }
+            Ok(Look::Pending(first.to_string()))
+        };
+        let progress = Progress::new(self.run, there, "the host is as before", patience);
+        let Some(why) = progress.until_clear(look).await? else {
+            return Ok(None);
+        };
+        if found.is_empty() {
+            let message = format!("the state of {} can no longer be read: {why}", self.node);
+            return Ok(Some(Fault::of_login(message)));
+        }
+        Ok(Some(self.describe(there, baseline, found).await))
+    }
+
+    /// Notes what a reading without differences leaves for later.
+    fn accept(&self, baseline: &Baseline, watch: &Watch, (before, now): (&HostState, &HostState)) {
+        self.note_flaws(baseline, now);
+        let stopped = watch.left_stopped(now);
+        if !stopped.is_empty() {
+            self.note(format!("enabled, but left stopped: {}", stopped.join(", ")));
+        }
+        for (name, unit) in now.restarted_since(before) {
+            CrashWatch(self.run).add_unit(self.context, name, unit, baseline.as_root);
         }
     }
 
@@ -405,11 +403,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             log += &format!("\nif that is normal, add `ignore-units = {ended:?}` to the inventory");
         }
         let found = Vec::from_iter(found.iter().map(Difference::to_string));
-        Fault {
-            message: crate::messages::host_differs(self.node, &found.join("; ")),
-            log,
-            has_lost_login: false,
-        }
+        Fault::new(messages::host_differs(self.node, &found.join("; ")), log)
     }
 
     /// Without a login nothing is worth waiting for, but one reading may show the cause.
@@ -431,7 +425,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
         Ok(Some(fault))
     }
 
-    /// Logs in on a new connection, and uses sudo if the run does.
+    /// Waits until a new login works.
     async fn log_in(
         &self,
         there: &ExecutionContext,
@@ -440,30 +434,13 @@ impl<'c, 'w> Comparison<'c, 'w> {
         if baseline.has_new_login {
             return Ok(None);
         }
-        let mut command = CommandLine::from_quoted(": log in again\ntrue");
-        command.kind = CommandKind::NewLogin;
-        let mut progress = Progress::new(self.run, there, "a new login works", SHORT_PATIENCE);
-        loop {
-            let why = match probe(self.run, there, command.clone(), baseline.as_root).await {
-                Reply::Ran { status: 0, .. } => break,
-                Reply::Ran { status, errors, .. } => format!(
-                    "its shell ends with status {status}{}",
-                    error_summary(&errors, "")
-                ),
-                Reply::Silent(why) => why,
-            };
-            if progress.is_over() {
-                progress.end(false);
-                return Ok(Some(Fault {
-                    message: format!("a new login to {} fails: {why}", self.node),
-                    log: String::new(),
-                    has_lost_login: true,
-                }));
-            }
-            progress.pause(LOOK_EVERY, why).await?;
-        }
-        progress.end(true);
-        Ok(None)
+        let look = async |_| {
+            let why = why_no_login(self.run, there, baseline.as_root).await;
+            Ok(why.map_or(Look::Clear, Look::Pending))
+        };
+        let progress = Progress::new(self.run, there, "a new login works", SHORT_PATIENCE);
+        let why = progress.until_clear(look).await?;
+        Ok(why.map(|why| Fault::of_login(format!("a new login to {} fails: {why}", self.node))))
     }
 
     /// A shared address may have moved, also to a host outside the inventory.
@@ -500,8 +477,16 @@ impl<'c, 'w> Comparison<'c, 'w> {
         there: &ExecutionContext,
         baseline: &Baseline,
     ) -> Result<HostState, String> {
+        if let Some(now) = self.take_unused_reading() {
+            return Ok(Rc::unwrap_or_clone(now));
+        }
         let command = HostState::command(baseline.state.as_deref());
         read(&probe(self.run, there, command, baseline.as_root).await)
+    }
+
+    fn take_unused_reading(&self) -> Option<Rc<HostState>> {
+        let baselines = &mut self.run.state.borrow_mut().gate.baselines;
+        baselines.get_mut(self.node)?.unused.take()
     }
 
     pub(super) fn patience(&self) -> Duration {
@@ -519,4 +504,19 @@ impl<'c, 'w> Comparison<'c, 'w> {
             self.node
         )
     }
+}
+
+/// Whether more waiting will not mend these differences.
+fn is_final(found: &[Difference], is_booting: bool, waited: Duration) -> bool {
+    let has_had_time = !is_booting && waited >= SHORT_PATIENCE;
+    found.iter().any(|difference| match difference {
+        Difference::CrashLoop(_) | Difference::Shutdown => true,
+        Difference::Failed(_) => !is_booting,
+        Difference::Stopped(_) | Difference::NotFound(_) | Difference::Full(_) => has_had_time,
+        // A service that has only just started may be about to mount it.
+        Difference::Mount(_) | Difference::ReadOnly(_) => {
+            has_had_time && found.iter().all(|it| it.unit().is_none())
+        }
+        _ => false,
+    })
 }

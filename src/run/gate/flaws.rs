@@ -7,11 +7,11 @@
 use std::time::Duration;
 
 use super::Baseline;
-use super::comparison::{Comparison, Fault, LOOK_EVERY};
+use super::comparison::{Comparison, Fault};
 use crate::library::HostState;
 use crate::messages;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
-use crate::run::progress::Progress;
+use crate::run::progress::{Look, Progress};
 
 /// A name server or a test may be slow once.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -60,25 +60,15 @@ impl Comparison<'_, '_> {
         there: &ExecutionContext,
         baseline: &Baseline,
     ) -> Result<Option<Fault>, Interrupt> {
-        let mut progress = Progress::new(self.run, there, "the host is as before", PATIENCE);
-        loop {
+        let look = async |_| {
             let found = match self.read_again(there, baseline).await {
                 Ok(now) => self.new_flaws(baseline, &now),
                 Err(why) => Some(format!("{}: {why}", messages::state_unread())),
             };
-            let Some(found) = found else {
-                progress.end(true);
-                return Ok(None);
-            };
-            if progress.is_over() {
-                progress.end(false);
-                return Ok(Some(Fault {
-                    message: messages::host_differs(self.node, &found),
-                    log: String::new(),
-                    has_lost_login: false,
-                }));
-            }
-            progress.pause(LOOK_EVERY, found).await?;
-        }
+            Ok(found.map_or(Look::Clear, Look::Pending))
+        };
+        let progress = Progress::new(self.run, there, "the host is as before", PATIENCE);
+        let found = progress.until_clear(look).await?;
+        Ok(found.map(|it| Fault::new(messages::host_differs(self.node, &it), String::new())))
     }
 }

@@ -6,7 +6,7 @@ use crate::evaluate::{Ask, Reply, error_summary};
 use crate::library::HostState;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
-use crate::value::{CommandLine, Privilege, quote};
+use crate::value::{CommandKind, CommandLine, Privilege, quote};
 
 const READ_LIMIT: Duration = Duration::from_secs(60);
 /// Of so many units, a failure shows the log.
@@ -30,6 +30,24 @@ pub(super) fn may_read_as_root(run: &Executor<'_>, there: &ExecutionContext) -> 
     let installation = &run.plan.inventory.installation;
     let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
     there.as_root || there.node().is_some_and(may_become)
+}
+
+/// Logs in on a new connection, and uses sudo if the run does.
+pub(super) async fn why_no_login(
+    run: &Executor<'_>,
+    there: &ExecutionContext,
+    as_root: bool,
+) -> Option<String> {
+    let mut command = CommandLine::from_quoted(": log in again\ntrue");
+    command.kind = CommandKind::NewLogin;
+    match probe(run, there, command, as_root).await {
+        Reply::Ran { status: 0, .. } => None,
+        Reply::Ran { status, errors, .. } => Some(format!(
+            "its shell ends with status {status}{}",
+            error_summary(&errors, "")
+        )),
+        Reply::Silent(why) => Some(why),
+    }
 }
 
 /// The last lines that these units have logged, each after a line end.

@@ -1,21 +1,21 @@
-//! Watches the units, programs and listening sockets of a host during commands whose effect is unknown.
+//! Reads a host before its block and after it. The difference says what has restarted, and what is missing.
 //!
-//! If such a command restarts or ends something, the host is compared at the end of its block, since a later step may start
-//! what this one has stopped. From then on the command counts as a restart: each further host leaves its pools for its block.
-//! `rollout/canary.rs` sets the pace.
+//! If a block with unknown commands has restarted or ended something, they count as a restart from then on: each further
+//! host leaves its pools for its block. `rollout/canary.rs` sets the pace.
 //!
-//! Each host of an `on` is also compared after any other change. That finds what no watch shows: a port that a `restart` has
-//! not brought back, or a setting that refuses new logins while the run's own connection stays open. The host must
-//! still count as up in its systems; see `members.rs`.
+//! After any other change, the comparison finds a port that a `restart` has not brought back, or a setting that refuses
+//! new logins while the run's own connection stays open. The host must still count as up in its systems; see `members.rs`.
 
 use std::cell::RefMut;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::{join, join_all};
+
 use super::Baseline;
 use super::comparison::Comparison;
-use super::host_reading::{read, read_host};
+use super::host_reading::{may_read_as_root, probe, read, read_host, why_no_login};
 use super::members::members_up;
 use super::state::{Disturbance, WatchedHosts};
 use crate::check::VerbDefinition;
@@ -23,7 +23,7 @@ use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FAILING_HOST, ON_FIRST_RET
 use crate::evaluate::{ExecutionTarget, describe};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind, StepResult};
-use crate::library::{HostChanges, HostState};
+use crate::library::HostState;
 use crate::messages;
 use crate::plan::{OnStep, ServiceTarget};
 use crate::run::act::Act;
@@ -73,7 +73,7 @@ impl HostWatch<'_, '_> {
     }
 
     pub fn note_unchanged(&self, node: &NodeName) {
-        self.take_reading_before_block(node);
+        self.drop_reading(node);
         Rc::make_mut(&mut self.state().unchanged).insert(node.clone());
     }
 
@@ -94,6 +94,16 @@ impl HostWatch<'_, '_> {
     /// A host that the run continues without must not fail it at the end.
     pub fn forget_flaws(&self, node: &NodeName) {
         self.state().flawed.remove(node);
+    }
+
+    pub fn note_interrupted(&self, context: &ExecutionContext, units: &[String]) {
+        if let Some(node) = context.node().filter(|_| !units.is_empty()) {
+            self.state()
+                .interrupted
+                .entry(node.clone())
+                .or_default()
+                .extend(units.iter().cloned());
+        }
     }
 
     pub fn any_restarts(&self, commands: &[&CommandCall]) -> bool {
@@ -152,49 +162,81 @@ impl HostWatch<'_, '_> {
             && on.compares_each_host(run.plan)
     }
 
-    /// Reads the host, and asks which of its members are up.
-    pub async fn read_before_block(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) {
-        let (there, mut command) = (context.further("before its block"), HostState::command(None));
-        command.kind = CommandKind::BeforeNewLogin;
-        let (mut before, mut as_root) = (None, false);
-        if self.0.may_probe(&there, node, &command) {
-            let reply;
-            (reply, as_root) = read_host(self.0, &there, command).await;
-            before = read(&reply).ok();
-            // The work may be the repair of a dead host.
-            if before.is_none() {
-                return;
-            }
-        }
-        let members = members_up(self.0, &there, on, node).await;
-        if before.is_none() && members.is_empty() {
+    /// Reads at once the hosts that will wait for a canary. The transport keeps the answers for their blocks.
+    pub async fn read_ahead(&self, context: &ExecutionContext, on: &OnStep, nodes: &NodeSet) {
+        let (run, mut command) = (self.0, HostState::command(None));
+        if run.is_history(context) || context.node().is_some() {
             return;
         }
+        command.kind = CommandKind::ReadingAhead;
+        let readings = nodes.iter().take(run.fan_out()).map(async |node| {
+            let mut there = context.clone();
+            // A resume replays none of this.
+            (there.path, there.frame.place) = (context.path.comparing(), ExecutionTarget::Node(node.clone()));
+            if self.may_compare(&there, on) && !run.is_left_out_host(node) {
+                probe(run, &there, command.clone(), may_read_as_root(run, &there)).await;
+            }
+        });
+        join_all(readings).await;
+    }
+
+    /// `None` if the host cannot be read. A simulated host and a replay without this reading have no state.
+    async fn read_first(&self, there: &ExecutionContext) -> Option<Baseline> {
+        let (run, mut command) = (self.0, HostState::command(None));
+        command.kind = CommandKind::BeforeNewLogin;
+        self.state().interrupted.remove(there.node()?);
+        if run.plan.inventory.is_simulated || !run.may_probe(there, there.node()?, &command) {
+            return Some(Baseline::default());
+        }
+        let (reply, as_root) = read_host(run, there, command).await;
+        Some(Baseline {
+            state: Some(Rc::new(read(&reply).ok()?)),
+            as_root,
+            ..Baseline::default()
+        })
+    }
+
+    /// Reads the host, and asks which of its members are up.
+    pub async fn read_before_block(&self, context: &ExecutionContext, on: &OnStep, node: &NodeName) {
+        let (run, there) = (self.0, context.further("before its block"));
+        // The work may be the repair of a dead host.
+        let Some(first) = self.read_first(&there).await else {
+            return;
+        };
+        let baseline = Baseline {
+            members: members_up(run, &there, on, node).await,
+            spares_modules: true,
+            is_follower: context.turn.is_follower,
+            ..first
+        };
+        if baseline.state.is_some() || !baseline.members.is_empty() {
+            self.keep(context, baseline, false);
+        }
+    }
+
+    fn keep(&self, context: &ExecutionContext, baseline: Baseline, is_for_one_command: bool) {
         let pending = Disturbance {
-            baseline: Baseline {
-                members,
-                state: before.map(Rc::new),
-                as_root,
-                spares_modules: true,
-                is_follower: context.turn.is_follower,
-                ..Baseline::default()
-            },
-            command: None,
+            baseline,
+            commands: Vec::new(),
+            is_for_one_command,
             place: context.place(),
             is_left: false,
         };
-        self.state().pending.insert(node.clone(), pending);
+        let node = context.node().cloned();
+        self.state().pending.extend(node.map(|it| (it, pending)));
     }
 
-    fn take_reading_before_block(&self, node: &NodeName) -> Option<Baseline> {
-        let mut state = self.state();
-        state.pending.get(node).filter(|it| it.command.is_none())?;
-        Some(state.pending.remove(node)?.baseline)
+    /// Forgets the reading of a host, unless a watched command may have disturbed it.
+    fn drop_reading(&self, node: &NodeName) {
+        let pending = &mut self.state().pending;
+        if pending.get(node).is_some_and(|it| it.commands.is_empty()) {
+            pending.remove(node);
+        }
     }
 
     /// Ends the watch of a block that has failed.
     pub fn give_up(&self, node: &NodeName, on: &OnStep, outcome: &StepOutcome) {
-        self.take_reading_before_block(node);
+        self.drop_reading(node);
         let mut options = on.options.iter();
         let is_accepted = options.any(|it| matches!(it.node, OnOption::Tolerating(_)));
         let mut state = self.state();
@@ -215,12 +257,12 @@ impl HostWatch<'_, '_> {
         if context.turn.watched.is_empty() && !self.state().pending.get(node).is_some_and(is_own) {
             return Ok(());
         }
+        self.read_after(context, node).await;
         if is_skipped {
-            self.take_reading_before_block(node);
+            self.drop_reading(node);
         }
         let pending = self.state().pending.get(node).cloned();
-        if let (Some(pending), true) = (pending, context.turn.is_only_host)
-            && let Some(command) = pending.command
+        if let Some(pending) = pending.filter(|it| context.turn.is_only_host && !it.commands.is_empty())
             && let Some(comparison) = Comparison::of(run, context)
             && let Some(ended) = comparison.find_ended(&pending.baseline).await
         {
@@ -228,11 +270,10 @@ impl HostWatch<'_, '_> {
                 place: context.place(),
                 text: messages::compared_later(&ended),
             });
-            Rc::make_mut(&mut self.state().stops).insert(command);
-            self.state()
-                .pending
-                .entry(node.clone())
-                .and_modify(|it| it.is_left = true);
+            Rc::make_mut(&mut self.state().stops).extend(pending.commands);
+            if let Some(left) = self.state().pending.get_mut(node) {
+                (left.is_left, left.baseline.unused) = (true, None);
+            }
             return Ok(());
         }
         self.compare(context, node).await
@@ -254,8 +295,18 @@ impl HostWatch<'_, '_> {
 
     pub async fn send_probe(&self, context: &ExecutionContext, call: &CommandCall, act: &Act) -> StepOutcome {
         let working = self.working_services(context).await;
+        let before = self.read_first(&context.further("before the command")).await;
         let outcome = self.0.send_command(context, call, act).await;
-        self.after_probe(context, act, &working).await.and(outcome)
+        let mut names = BTreeSet::new();
+        if let Some(mut before) = before.filter(|_| act.has_reply.get()) {
+            names = self
+                .find_disturbed(context, &mut before)
+                .await
+                .unwrap_or_default();
+        }
+        self.after_probe(context, Vec::from_iter(names), &working)
+            .await
+            .and(outcome)
     }
 
     /// The declared services that work on the host.
@@ -275,13 +326,9 @@ impl HostWatch<'_, '_> {
     async fn after_probe(
         &self,
         context: &ExecutionContext,
-        act: &Act,
+        mut names: Vec<String>,
         working: &[ServiceTarget],
     ) -> Result<(), Interrupt> {
-        let mut names = match act.host_changes.take().filter(|it| !it.names().is_empty()) {
-            Some(changes) => self.reconstruct(context, &changes).await.1,
-            None => Vec::new(),
-        };
         for service in working {
             let there = context.further("after the command");
             if names.is_empty() && self.0.gate().watch().fails_its_test(&there, service).await {
@@ -316,116 +363,128 @@ impl HostWatch<'_, '_> {
         context: &ExecutionContext,
         call: &CommandCall,
     ) -> Result<(), Interrupt> {
-        self.0
-            .left_hosts()
-            .refuse_others(context, self.0.current_node(context)?)
-            .await?;
-        if !self.any_restarts(&[call]) {
-            return Ok(());
-        }
+        let (run, node) = (self.0, self.0.current_node(context)?);
+        run.left_hosts().refuse_others(context, node).await?;
         let command = describe(&call.command.node);
-        let is_due = |node: &NodeName, it: &Disturbance| {
-            it.is_left && it.command.as_ref() == Some(&command) && context.node() != Some(node)
+        let is_due = |other: &NodeName, it: &Disturbance| {
+            it.is_left && other != node && it.commands.contains(&command)
         };
         self.compare_others(context, is_due).await?;
-        self.0.gate().watch().check(context).await
+        if self.any_restarts(&[call]) {
+            run.gate().watch().check(context).await?;
+        }
+        let is_read = self.state().pending.contains_key(node);
+        if !is_read && let Some(first) = self.read_first(&context.further("before the command")).await {
+            self.keep(context, first, true);
+        }
+        Ok(())
     }
 
-    pub async fn after_command(&self, context: &ExecutionContext, call: &CommandCall, act: &Act) {
-        let (run, Some(node), Some(changes)) = (self.0, context.node(), act.host_changes.take()) else {
+    pub async fn after_command(&self, context: &ExecutionContext, call: &CommandCall) {
+        let Some(node) = context.node() else { return };
+        let mut is_for_one_command = false;
+        if let Some(pending) = self.state().pending.get_mut(node) {
+            pending.commands.push(describe(&call.command.node));
+            is_for_one_command = std::mem::take(&mut pending.is_for_one_command);
+        }
+        if is_for_one_command {
+            self.learn(context, node).await;
+            self.drop_reading(node);
+        }
+    }
+
+    /// Takes the second reading of a block, and tries a new login meanwhile.
+    async fn read_after(&self, context: &ExecutionContext, node: &NodeName) {
+        let (run, there) = (self.0, context.further("after its block"));
+        let as_root = match self.state().pending.get(node) {
+            Some(it) if it.baseline.state.is_some() => Some(it.baseline.as_root),
+            _ => None,
+        };
+        let log_in = async {
+            // A replay leaves the login to the comparison.
+            let as_root = as_root.filter(|_| !run.is_history(&there))?;
+            Some(why_no_login(run, &there, as_root).await.is_none())
+        };
+        let (has_new_login, ()) = join(log_in, self.learn(context, node)).await;
+        if let Some(pending) = self.state().pending.get_mut(node) {
+            pending.baseline.has_new_login = has_new_login == Some(true);
+        }
+    }
+
+    /// Reads the host again, and learns whether its watched commands restart anything.
+    async fn learn(&self, context: &ExecutionContext, node: &NodeName) {
+        let run = self.0;
+        let Some(mut pending) = self.state().pending.remove(node) else {
             return;
         };
-        // Somebody may have repaired such a host by hand, or an earlier attempt has ended what the command would end.
-        let mut repeated = run
-            .resume
-            .past()
-            .into_iter()
-            .flat_map(|it| &it.aftermath.begun_anew);
-        let is_repeated = repeated.any(|it| context.path.is_in(it) || it.is_in(&context.path));
-        if !is_repeated && run.resume.failures_in(&context.path).next().is_none() {
-            Rc::make_mut(&mut self.state().tried).insert(node.clone());
-        }
-        if changes.names().is_empty() {
-            return;
-        }
-        let (before, names) = self.reconstruct(context, &changes).await;
-        if names.is_empty() {
-            return;
-        }
-        let command = describe(&call.command.node);
-        let is_news = Rc::make_mut(&mut self.state().restarts).insert(command.clone());
-        // A service that a module knows has its own note, its own waits, and may stay stopped.
-        let is_of_module = run
-            .state
-            .borrow()
-            .disruptive
-            .iter()
-            .any(|(text, _)| *text == command);
-        if is_news && !is_of_module {
-            run.record(EventKind::Note {
-                place: context.place(),
-                text: messages::disturbed_by_command(&names.join(", ")),
-            });
-        }
-        let is_stopped = is_of_module
-            && run
-                .state
-                .borrow()
-                .stopped
-                .in_order()
+        let names = self.find_disturbed(context, &mut pending.baseline).await;
+        if let Some(mut names) = names.filter(|_| !pending.commands.is_empty()) {
+            if !self.is_repeated(context) {
+                Rc::make_mut(&mut self.state().tried).insert(node.clone());
+            }
+            let is_news = pending
+                .commands
                 .iter()
-                .any(|it| it.node == *node);
-        let is_compared = run.state.borrow().gate.baselines.contains_key(node);
-        let before = before.map(|it| Baseline {
-            commands: vec![act.command.clone()],
-            ..it
-        });
-        // A whole reading from before the block shows more than the watch.
-        let baseline = match (self.take_reading_before_block(node), before) {
-            (Some(first), Some(before)) if first.state.is_none() => Some(Baseline {
-                members: first.members,
-                commands: first.commands,
-                ..before
-            }),
-            (Some(first), _) => Some(Baseline {
-                spares_modules: false,
-                ..first
-            }),
-            (None, before) => before,
-        };
-        if let Some(baseline) = baseline.filter(|_| !is_stopped && !is_compared) {
-            self.state().pending.entry(node.clone()).or_insert(Disturbance {
-                baseline,
-                command: Some(command),
-                place: context.place(),
-                is_left: false,
-            });
-        }
-    }
-
-    /// The host before the command, unless it cannot be read, and what the command has restarted or ended there.
-    async fn reconstruct(
-        &self,
-        context: &ExecutionContext,
-        changes: &HostChanges,
-    ) -> (Option<Baseline>, Vec<String>) {
-        let (run, mut baseline) = (self.0, None);
-        let mut names = changes.names();
-        if !run.plan.inventory.is_simulated {
-            let command = HostState::command_with(changes.units().map(|(name, _)| name));
-            let (reply, as_root) = read_host(run, &context.further("what it has changed"), command).await;
-            if let Ok(now) = read(&reply) {
-                let before;
-                (before, names) = changes.reconstruct(&now);
-                baseline = Some(Baseline {
-                    state: Some(Rc::new(before)),
-                    as_root,
-                    ..Baseline::default()
+                .any(|it| !self.state().restarts.contains(it));
+            if !names.is_empty() {
+                Rc::make_mut(&mut self.state().restarts).extend(pending.commands.clone());
+            }
+            // A service that a module knows has its own note, its own waits, and may stay stopped.
+            let state = run.state.borrow();
+            let is_of_module = state
+                .disruptive
+                .iter()
+                .any(|(text, _)| pending.commands.contains(text));
+            let is_stopped = is_of_module && state.stopped.in_order().iter().any(|it| it.node == *node);
+            let is_compared = state.gate.baselines.contains_key(node);
+            drop(state);
+            if !names.is_empty() && (is_stopped || is_compared) {
+                return;
+            }
+            if !is_of_module {
+                names.retain(|it| !run.gate().watch().has_started(node, it));
+            }
+            if names.is_empty() {
+                pending.commands.clear();
+            } else if is_news && !is_of_module {
+                run.record(EventKind::Note {
+                    place: context.place(),
+                    text: messages::disturbed_by_block(&Vec::from_iter(names).join(", ")),
                 });
             }
+            pending.baseline.spares_modules &= pending.commands.is_empty();
         }
+        self.state().pending.insert(node.clone(), pending);
+    }
+
+    /// Somebody may have repaired such a host by hand, or an earlier attempt has ended what the command would end.
+    fn is_repeated(&self, context: &ExecutionContext) -> bool {
+        let resume = &self.0.resume;
+        let mut repeated = resume.past().into_iter().flat_map(|it| &it.aftermath.begun_anew);
+        repeated.any(|it| context.path.is_in(it) || it.is_in(&context.path))
+            || resume.failures_in(&context.path).next().is_some()
+    }
+
+    /// What has restarted or ended since the first reading, if the host tells. The baseline keeps the new reading.
+    async fn find_disturbed(
+        &self,
+        context: &ExecutionContext,
+        first: &mut Baseline,
+    ) -> Option<BTreeSet<String>> {
+        let (run, there) = (self.0, context.further("what it has changed"));
+        let mut names = if run.plan.inventory.is_simulated {
+            self.state().interrupted.remove(there.node()?).unwrap_or_default()
+        } else {
+            let command = HostState::command(first.state.as_deref());
+            let before = first.state.clone()?;
+            if !run.may_probe(&there, there.node()?, &command) {
+                return None;
+            }
+            let now = read(&probe(run, &there, command, first.as_root).await).ok()?;
+            first.unused.insert(Rc::new(now)).disturbed_since(&before)
+        };
         names.retain(|it| !run.plan.inventory.installation.ignores(it));
-        (baseline, names)
+        Some(names)
     }
 
     /// A run ends only when each host is as it was. A later line at the prompt may still start something.

@@ -1,7 +1,5 @@
 //! What a host says against its reboot. systemd lets root reboot in spite of `systemd-inhibit`, up to version 256.
 
-use std::time::Duration;
-
 use crate::evaluate::Reply;
 use crate::journal::EventKind;
 use crate::library::BEFORE_REBOOT_PROGRAM;
@@ -10,13 +8,11 @@ use crate::plan::INHIBITOR_PATIENCE;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::gate::overrides::Overrides;
-use crate::run::progress::Progress;
+use crate::run::progress::{Look, Progress};
 use crate::value::{CommandLine, Privilege};
 
 /// The name for `--override`.
 pub(crate) const INHIBITED: &str = "inhibited";
-
-const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// Waits until no program blocks a shutdown, and says which stopped services the boot will start.
 pub(in crate::run) async fn await_inhibitors(
@@ -33,14 +29,14 @@ pub(in crate::run) async fn await_inhibitors(
         })
     };
     let patience = run.options.timeout.unwrap_or(INHIBITOR_PATIENCE);
-    let (mut progress, mut has_told) = (
-        Progress::new(run, &there, "nothing blocks the reboot", patience),
-        false,
-    );
-    while !run.plan.inventory.is_simulated && run.may_probe(&there, node, &command) {
+    let mut has_told = false;
+    let look = async |_| {
+        if run.plan.inventory.is_simulated || !run.may_probe(&there, node, &command) {
+            return Ok(Look::Clear);
+        }
         // The reboot itself fails on a host that does not answer.
         let Reply::Ran { status, output, .. } = run.probe_status(&there, node, command.clone()).await else {
-            break;
+            return Ok(Look::Clear);
         };
         let listed = |kind| Vec::from_iter(output.lines().filter_map(|it| it.strip_prefix(kind))).join(", ");
         let (blocking, stopped) = (listed("inhibitor "), listed("stopped "));
@@ -48,13 +44,12 @@ pub(in crate::run) async fn await_inhibitors(
             note(messages::boot_starts(&stopped));
         }
         let why = match (status, blocking.is_empty()) {
-            (0, true) => break,
+            (0, true) => return Ok(Look::Clear),
             (_, false) => messages::reboot_blocked(node, &blocking),
             (_, true) => messages::inhibitors_unread(node),
         };
-        if progress.is_over() || Overrides(&run.options.overrides).allows(INHIBITED, Some(node)) {
-            progress.end(false);
-            return run.refuse(context, INHIBITED, why, Some(messages::see_inhibitors(node)));
+        if Overrides(&run.options.overrides).allows(INHIBITED, Some(node)) {
+            return Ok(Look::Final(why));
         }
         if !std::mem::replace(&mut has_told, true) {
             note(format!(
@@ -63,11 +58,14 @@ pub(in crate::run) async fn await_inhibitors(
             ));
         }
         if run.is_dry_run() {
-            break;
+            return Ok(Look::Clear);
         }
         run.check_deadline(context)?;
-        progress.pause(LOOK_EVERY, why).await?;
+        Ok(Look::Pending(why))
+    };
+    let progress = Progress::new(run, &there, "nothing blocks the reboot", patience);
+    match progress.until_clear(look).await? {
+        Some(why) => run.refuse(context, INHIBITED, why, Some(messages::see_inhibitors(node))),
+        None => Ok(()),
     }
-    progress.end(true);
-    Ok(())
 }

@@ -8,12 +8,11 @@ use crate::messages;
 use crate::plan::{OnStep, ServiceTarget};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
-use crate::run::progress::Progress;
+use crate::run::progress::{Look, Progress};
 use crate::shell::changes_through_client;
 
 /// Longer than an election.
 const PATIENCE: Duration = Duration::from_secs(30);
-const LOOK_EVERY: Duration = Duration::from_secs(2);
 
 /// The services whose systems show a host as up before its block.
 pub(super) async fn members_up(
@@ -48,20 +47,17 @@ pub(super) async fn find_lost_member(
         if gate.tokens_of(member).contains(node) || !run.group_of(&member.service).contains(node) {
             continue;
         }
-        let lost = messages::member_lost(&member.name());
-        let mut progress = Progress::new(run, there, "the member is up", PATIENCE);
-        loop {
+        let look = async |_| {
             run.state.borrow_mut().epoch += 1;
             if gate.is_member_up(there, member, node).await {
-                break;
+                return Ok(Look::Clear);
             }
-            if progress.is_over() {
-                progress.end(false);
-                return Ok(Some(lost));
-            }
-            progress.pause(LOOK_EVERY, lost.clone()).await?;
+            Ok(Look::Pending(messages::member_lost(&member.name())))
+        };
+        let progress = Progress::new(run, there, "the member is up", PATIENCE);
+        if let Some(lost) = progress.until_clear(look).await? {
+            return Ok(Some(lost));
         }
-        progress.end(true);
     }
     Ok(None)
 }

@@ -1,12 +1,12 @@
 //! Starts the units that ran before the work, and that nothing else would start before the host is compared.
 
 use super::Baseline;
-use super::comparison::{Comparison, LOOK_EVERY};
+use super::comparison::Comparison;
 use super::host_reading::with_user;
 use crate::library::{Difference, HostState, Watch};
 use crate::run::act::Act;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
-use crate::run::progress::Progress;
+use crate::run::progress::{Look, Progress};
 use crate::value::{CommandLine, quote};
 
 impl Comparison<'_, '_> {
@@ -72,22 +72,18 @@ impl Comparison<'_, '_> {
         let excuse = |name: &str| excuses.of(name);
         units.retain(|it| excuse(it).is_none());
         let mut watch = Watch::new(before, &excuse);
-        let mut progress = Progress::new(self.run, there, "its mounts are back", self.patience());
-        while !units.is_empty() {
+        if units.is_empty() {
+            return Ok(());
+        }
+        let look = async |_| {
             let now = self.read_again(there, baseline).await.unwrap_or_default();
             units.retain(|it| is_due(&now, it));
-            match watch
-                .look(&now)
-                .into_iter()
-                .find(|it| matches!(it, Difference::Mount(_)))
-            {
-                None => break,
-                Some(_) if progress.is_over() => units.clear(),
-                Some(mount) => progress.pause(LOOK_EVERY, mount.to_string()).await?,
-            }
-        }
-        progress.end(true);
-        if units.is_empty() {
+            let mut found = watch.look(&now).into_iter();
+            let mount = found.find(|it| matches!(it, Difference::Mount(_)) && !units.is_empty());
+            Ok(mount.map_or(Look::Clear, |it| Look::Pending(it.to_string())))
+        };
+        let progress = Progress::new(self.run, there, "its mounts are back", self.patience());
+        if progress.until_clear(look).await?.is_some() || units.is_empty() {
             return Ok(());
         }
         let words = Vec::from_iter(units.iter().map(|it| quote(it)));

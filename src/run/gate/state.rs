@@ -34,6 +34,8 @@ pub(in crate::run) struct Baseline {
     pub commands: Vec<CommandLine>,
     /// Whether the run has logged in since the last change, as it does after a reboot.
     pub has_new_login: bool,
+    /// A reading since the last change. The comparison begins with it.
+    pub unused: Option<Rc<HostState>>,
     pub is_unwell: bool,
     /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
     pub spares_modules: bool,
@@ -46,10 +48,12 @@ pub(in crate::run) struct Baseline {
 /// What `host_watch` has learned.
 #[derive(Debug, Clone, Default)]
 pub(super) struct WatchedHosts {
-    /// The commands, as they are written, that have restarted or ended something.
+    /// The watched commands, as they are written, of the blocks that have restarted or ended something.
     pub restarts: Rc<BTreeSet<String>>,
     /// Those that have left something down for a later statement.
     pub stops: Rc<BTreeSet<String>>,
+    /// The units that commands have ended on simulated hosts, which cannot be read.
+    pub interrupted: BTreeMap<NodeName, BTreeSet<String>>,
     /// The hosts that have yet to be compared.
     pub pending: BTreeMap<NodeName, Disturbance>,
     /// Those that have got a flaw, each as it was before.
@@ -67,8 +71,10 @@ pub(super) struct WatchedHosts {
 #[derive(Debug, Clone)]
 pub(super) struct Disturbance {
     pub baseline: Baseline,
-    /// The watched command that has restarted or ended something, if one has.
-    pub command: Option<String>,
+    /// The watched commands since that reading, unless a second one has shown them to be harmless.
+    pub commands: Vec<String>,
+    /// Whether the reading is for one command, since the rest of its block may leave the host different on purpose.
+    pub is_for_one_command: bool,
     pub place: StepPlace,
     /// Whether the block of its host has ended.
     pub is_left: bool,
@@ -81,7 +87,11 @@ impl GateState {
 
     /// The hosts that have yet to pass a comparison, each as it was before.
     pub fn uncompared(&self) -> BTreeMap<NodeName, Baseline> {
-        let disturbed = self.hosts.pending.iter().filter(|(_, it)| it.command.is_some());
+        let disturbed = self
+            .hosts
+            .pending
+            .iter()
+            .filter(|(_, it)| !it.commands.is_empty());
         let disturbed = disturbed.map(|(node, it)| (node, &it.baseline));
         let all = disturbed.chain(&self.baselines).chain(&self.hosts.flawed);
         all.map(|(node, it)| (node.clone(), it.clone())).collect()
@@ -98,7 +108,7 @@ impl GateState {
         }
         let disturbed = self.hosts.pending.get_mut(node).map(|it| &mut it.baseline);
         for baseline in self.baselines.get_mut(node).into_iter().chain(disturbed) {
-            baseline.has_new_login = false;
+            (baseline.has_new_login, baseline.unused) = (false, None);
             if !is_upgrade && command.as_str() != "reboot" {
                 baseline.commands.push(command.clone());
             }

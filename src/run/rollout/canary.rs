@@ -105,6 +105,7 @@ impl<'a, 'w> Canaries<'a, 'w> {
             return;
         }
         self.cold = find_cold(run, context, &due).await;
+        self.watch.read_ahead(context, on, &due).await;
         watched = watched.difference(&self.cold);
         let mut add = |hosts: &NodeSet, room: usize| {
             self.groups.push(Group {

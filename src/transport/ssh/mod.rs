@@ -24,6 +24,7 @@ mod known_hosts;
 mod network;
 mod openssh;
 mod pattern;
+mod read_ahead;
 mod reply;
 mod retry;
 mod shell;
@@ -49,17 +50,18 @@ use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Tran
 use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login};
 use crate::library::{UNIT_PROGRAM, searches_processes};
 use crate::messages;
-use crate::shell::{Script, WARNING_MARK, correct_status, move_to_input};
+use crate::shell::{Script, WARNING_MARK, correct_status};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
 use network::{Link, Network};
+use read_ahead::ReadAhead;
 use reply::Reply;
 use retry::CutHosts;
 use sudoers::{IS_LIMITED, WITH_ROOT, calls_program, lacks_password, split_command};
 use target::aim;
 pub(crate) use target::ssh_words;
-use text::{As, LONGEST, is_plain_command, new_mark, write_sent};
+use text::{As, LONGEST, is_plain_command, new_mark, write_sent, write_unlogged};
 
 /// How often the password of `sudo` is asked for.
 const ATTEMPTS: usize = 3;
@@ -92,6 +94,7 @@ pub struct SshTransport {
     /// Whether the sudoers of a node allow only single commands, once a shell was refused there.
     limited: RefCell<HashMap<Option<NodeName>, bool>>,
     cut: CutHosts,
+    ahead: ReadAhead,
     secret_settings: SecretSettings,
     mark: String,
     tee: Arc<Tee>,
@@ -105,6 +108,7 @@ impl SshTransport {
         options.tee.add_secrets(inventory.secrets());
         SshTransport {
             cut: CutHosts::new(inventory.installation.reboot_limit()),
+            ahead: ReadAhead::default(),
             inventory,
             network: Rc::new(Network::new(options.settings, options.secrets, options.tell)),
             local: LocalTransport::new(Arc::clone(&options.tee)),
@@ -205,12 +209,9 @@ impl SshTransport {
                     .deliver(&self.inventory.installation, &node.name, text)?;
             code += &with_environment(&receiver, &node.environment);
             match request.command.kind {
-                CommandKind::Plain
-                | CommandKind::Health
-                | CommandKind::NewLogin
-                | CommandKind::BeforeNewLogin => {}
                 CommandKind::Service => code.push_str(&UNIT_PROGRAM),
                 CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
+                _ => {}
             }
         }
         script.text.insert_str(0, &code);
@@ -234,7 +235,10 @@ impl SshTransport {
                 quote(&inner)
             );
         }
-        Ok((self.with_observer(request, command), input))
+        if let Some(services) = &request.command.observed {
+            command = crate::library::observe(&command, services);
+        }
+        Ok((command, input))
     }
 
     /// Reads the secrets of a system now, so that no password manager asks in the middle of a run.
@@ -472,7 +476,10 @@ impl SshTransport {
             return Ok((made?, true));
         }
         let link = self.network.open(target, &[]).await?;
-        if request.command.kind == CommandKind::BeforeNewLogin {
+        if matches!(
+            request.command.kind,
+            CommandKind::BeforeNewLogin | CommandKind::ReadingAhead
+        ) {
             self.network.try_own_login(target, &link).await;
         }
         Ok((link, false))
@@ -499,18 +506,16 @@ impl SshTransport {
         if is_relayed(request) {
             command = relay_output(&command);
         }
-        if matches!(who, As::Root | As::RootByPassword) && command.len() > LONGEST_LOGGED {
+        let sent = if matches!(who, As::Root | As::RootByPassword) && command.len() > LONGEST_LOGGED {
+            let (sent, line) = write_unlogged(&self.label(&request.command), &command, &self.mark, who);
             let input = input.get_or_insert_with(|| Secret::new("").into());
-            input.text = Secret::new(move_to_input(&mut command) + input.text.reveal());
-            command.insert_str(0, &self.label(&request.command));
-        }
+            input.text = Secret::new(line + input.text.reveal());
+            sent
+        } else {
+            let check = split.as_ref().map_or("", |split| &split.check);
+            write_sent(check, &command, &self.mark, who)
+        };
         let input = input.as_ref();
-        let sent = write_sent(
-            split.as_ref().map_or("", |split| &split.check),
-            &command,
-            &self.mark,
-            who,
-        );
         if sent.len() > LONGEST {
             return Err(Lost::NotRun(format!(
                 "the command is {} bytes long after quoting; the limit is {LONGEST}",
@@ -562,13 +567,18 @@ impl SshTransport {
 #[async_trait(?Send)]
 impl Transport for SshTransport {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
+        if let Some(outcome) = self.ahead.take(request) {
+            return Ok(outcome);
+        }
         let mut outcome = match &request.node {
             None if !self.has_secret(&request.command) => self.local.carry_out(request).await?,
             None => self.carry_out_here(request, "this machine").await?,
             Some(name) => self.carry_out_on(name, request).await?,
         };
         outcome.status = correct_status(&request.command, outcome.status, &outcome.errors);
-        Ok(outcome.without(&self.secret_settings.hidden()))
+        let outcome = outcome.without(&self.secret_settings.hidden());
+        self.ahead.keep(request, &outcome);
+        Ok(outcome)
     }
 }
 
@@ -625,23 +635,6 @@ impl SshTransport {
 
     fn has_secret(&self, command: &CommandLine) -> bool {
         !command.secrets.is_empty() || self.inventory.secrets().occur_in(command.as_str())
-    }
-
-    fn with_observer(&self, request: &Request, mut command: String) -> String {
-        let node = request
-            .node
-            .as_ref()
-            .and_then(|it| self.inventory.node(it.as_str()));
-        if let Some(node) = node.filter(|_| request.command.observes_host) {
-            // The observer's own text is an argument.
-            let mut environment = node.environment.clone();
-            environment.retain(|_, value| !self.inventory.secrets().occur_in(value));
-            command = crate::library::observe_host(&command, &environment);
-        }
-        match &request.command.observed {
-            Some(services) => crate::library::observe(&command, services),
-            None => command,
-        }
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::hash_map::RandomState;
 use std::fmt::Write;
 use std::hash::{BuildHasher, Hasher};
 
+use crate::shell::move_to_input;
 use crate::value::{as_root_anywhere, quote};
 
 /// The longest text that a host takes: Linux gives a program no longer argument.
@@ -44,16 +45,35 @@ pub(super) fn new_mark() -> String {
 ///
 /// Without the mark the command has not begun: where it cannot be written, `sh` ends. So does a `check` that fails.
 pub(super) fn write_sent(check: &str, command: &str, mark: &str, who: As) -> String {
-    let begun = format!("echo {mark} && echo {mark} >&2 || exit 1; ");
-    let marked = format!("{begun}{command}");
+    let marked = with_mark(command, mark);
     let text = match who {
         // Debian has the folders of `service` and `reboot` on the path of root only.
-        As::Login => format!("{begun}PATH=$PATH:/usr/sbin:/sbin; {command}"),
+        As::Login => with_mark(&format!("PATH=$PATH:/usr/sbin:/sbin; {command}"), mark),
         As::RootByProgram => format!("PATH=$PATH:/usr/sbin:/sbin; {check}{marked}"),
         As::Root => as_root_anywhere(&marked),
         As::RootByPassword => format!("sudo -k -S -p '' sh -c {}", quote(&marked)),
     };
     write_shell_words(&text)
+}
+
+/// The same for root, with the command in a line of standard input, which this also returns. sudo logs only the `label`.
+pub(super) fn write_unlogged(label: &str, command: &str, mark: &str, who: As) -> (String, String) {
+    // Behind a password, the input waits for the mark.
+    if who == As::RootByPassword {
+        let mut reader = command.to_owned();
+        let line = move_to_input(&mut reader);
+        return (write_sent("", &format!("{label}{reader}"), mark, who), line);
+    }
+    let mut reader = with_mark(command, mark);
+    let line = move_to_input(&mut reader);
+    (
+        write_shell_words(&as_root_anywhere(&format!("{label}{reader}"))),
+        line,
+    )
+}
+
+fn with_mark(command: &str, mark: &str) -> String {
+    format!("echo {mark} && echo {mark} >&2 || exit 1; {command}")
 }
 
 /// The same for a way that loses which signal ended a command: a second `sh` around it tells that

@@ -89,8 +89,8 @@ fn read_typed<'a>(file: &File<'a>, table: &DeTable<'a>) -> BTreeMap<String, Stri
     let entries = table.iter().filter_map(|(key, value)| {
         let text = file.text[value.span()].replace('_', "");
         let is_exact = || {
-            text.parse::<serde_json::Value>()
-                .is_ok_and(|it| it.to_string() == text)
+            let written = text.parse::<serde_json::Value>().map(|it| it.to_string());
+            written.is_ok_and(|it| it == text)
         };
         let is_scalar = matches!(
             value.get_ref(),

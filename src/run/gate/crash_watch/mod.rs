@@ -63,6 +63,17 @@ impl CrashWatch<'_, '_> {
         }
     }
 
+    /// Whether a unit belongs to a service that the run has started, and still watches.
+    pub(super) fn has_started(&self, node: &NodeName, name: &str) -> bool {
+        let (unit, mut is_found) = (format!("{name}.service"), false);
+        self.retain(node, |it| {
+            let is_service = matches!(it.subject, Subject::Service(_));
+            is_found |= is_service && it.units.iter().any(|it| crate::check::meet(it, &unit));
+            true
+        });
+        is_found
+    }
+
     pub fn add_unit(&self, context: &ExecutionContext, name: String, unit: RestartedUnit, as_root: bool) {
         let watched = Watched::new(context, name.clone(), Subject::Unit(unit), self.0.now());
         self.insert(name, Watched { as_root, ..watched });

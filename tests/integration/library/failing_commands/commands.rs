@@ -71,7 +71,6 @@ pub fn of_library() -> Vec<ShellCommand> {
         "host".to_owned(),
         programs["units"].clone() + &background + &programs["flaws"] + &programs["host"],
     );
-    programs.insert("observe_host".to_owned(), background + &programs["observe_host"]);
     let programs = programs.into_iter().map(|(name, text)| ShellCommand {
         title: format!("shell/{name}.sh"),
         statuses: vec![0],
