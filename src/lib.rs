@@ -64,6 +64,7 @@ mod shell;
 pub mod simulator;
 #[doc(hidden)]
 pub mod syntax;
+mod threads;
 #[doc(hidden)]
 pub mod transport;
 #[doc(hidden)]

@@ -25,8 +25,12 @@ pub struct Contestant {
 const EARLIER: &str = "quorate-earlier";
 
 /// All of them.
-pub const CONTESTANTS: [Contestant; 14] = [
+pub const CONTESTANTS: [Contestant; 15] = [
     contestant("quorate", "", write_quorate),
+    Contestant {
+        is_whole: false,
+        ..contestant("quorate by openssh", "", write_quorate_by_openssh)
+    },
     contestant("earlier quorate", EARLIER, write_earlier_quorate),
     Contestant {
         can: |work| work.is_far,
@@ -203,6 +207,12 @@ fn start(words: &[&str]) -> Start {
 
 fn write_quorate(errand: &Errand) -> Start {
     write_runbook(errand, "run")
+}
+
+fn write_quorate_by_openssh(errand: &Errand) -> Start {
+    let mut start = write_quorate(errand);
+    start.words.push("--ssh=openssh".to_owned());
+    start
 }
 
 /// Probes need no lock and no notices, which shows what those cost.

@@ -25,7 +25,7 @@ use crate::report::{
 use crate::run::RunEnvironment;
 use crate::run::{Ending, RunOptions};
 use crate::simulator::PassedOver;
-use crate::transport::{Answers, Listener, Notifier, Passthrough, Screen, Terminal};
+use crate::transport::{Answers, Listener, LongOutput, Notifier, Passthrough, Screen, Terminal};
 use crate::value::quote;
 
 /// A runbook that is ready to be carried out.
@@ -177,7 +177,10 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     if let Some(notifier) = &notifier {
         notifier.send(if is_resumed { "resumed" } else { "started" }, json!({}));
     }
+    let shows_steps = is_human && !report_options.quiet && matches!(report_options.subject, Subject::Steps);
+    let long_output = shows_steps.then(Arc::<LongOutput>::default);
     let setting = Setting {
+        long_output: long_output.clone(),
         notifier: notifier.clone(),
         question_listener: journaled.as_ref().map(JournaledRun::question_listener),
         answers,
@@ -207,7 +210,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         Subject::Steps | Subject::Files(_) => Box::new(io::stdout()),
     };
     let output = Output::new(stream, "the report");
-    let mut report = open_report(report_options, color, &project, output, view, name);
+    let mut report = open_report(report_options, color, &project, output, (view, long_output), name);
     let connected = (&setting, report_options.passthrough.clone());
     let ended = project.run_connected(&plan, (&options, &environment), connected, &mut report);
     let passed_over = setting.passed_over.take();
@@ -348,7 +351,7 @@ fn open_report<'p>(
     color: Color,
     project: &'p Project,
     output: Output<Box<dyn Write>>,
-    view: Option<Rc<LiveView>>,
+    (view, long_output): (Option<Rc<LiveView>>, Option<Arc<LongOutput>>),
     name: Option<RunName>,
 ) -> Box<dyn Recorder + 'p> {
     let sources = project.sources();
@@ -368,7 +371,7 @@ fn open_report<'p>(
                 false => Box::new(output),
             };
             let report = LiveReport::new(output, sources, report_options.style(color), view);
-            Box::new(report.at_run().by_phases())
+            Box::new(report.at_run().by_phases().following(long_output))
         }
         (Format::Json, _) => Box::new(JsonRecorder::new(output, sources, name)),
     }

@@ -55,6 +55,9 @@ const STACK: usize = 256 << 20;
 
 /// Runs the command line and gives its exit code.
 pub fn run_command_line() -> ExitCode {
+    if let Some(has_answer) = crate::transport::relay_question() {
+        return ExitCode::from(u8::from(!has_answer));
+    }
     crate::diagnostic::screen::fit_output_to(crate::report::terminal_width);
     let worker = std::thread::Builder::new()
         .stack_size(STACK)

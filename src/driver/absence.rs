@@ -142,6 +142,6 @@ pub(crate) fn find_obstacle(
 /// Sleeps between two tries. Returns whether a signal has ended the sleep.
 pub(crate) fn is_interrupted_within(length: Duration) -> Result<bool, ProjectError> {
     let runtime = open_runtime()?;
-    let mut signals = listen(&runtime)?;
+    let mut signals = listen(runtime)?;
     Ok(runtime.block_on(async { tokio::time::timeout(length, signals.next()).await.is_ok() }))
 }

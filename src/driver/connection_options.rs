@@ -1,5 +1,6 @@
+use std::io;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use tokio::runtime::Runtime;
@@ -39,7 +40,6 @@ impl ConnectionOptions {
         );
         let result = runtime.block_on(work(&transport));
         runtime.block_on(transport.close());
-        runtime.shutdown_background();
         Ok(result)
     }
 
@@ -62,18 +62,22 @@ impl ConnectionOptions {
     }
 }
 
-/// What drives connections, all on this thread.
+/// What drives connections. It lasts as long as the process: its end would detach the threads that still wait for a line.
 ///
 /// # Errors
 ///
 /// [`ProjectError::NoRuntime`] when the system gives none.
-pub(crate) fn open_runtime() -> Result<Runtime, ProjectError> {
+pub(crate) fn open_runtime() -> Result<&'static Runtime, ProjectError> {
+    static RUNTIME: LazyLock<io::Result<Runtime>> = LazyLock::new(build_runtime);
+    RUNTIME.as_ref().map_err(|error| ProjectError::NoRuntime {
+        why: describe_failure(error),
+    })
+}
+
+fn build_runtime() -> io::Result<Runtime> {
     // Each host takes some open files, and the usual limit is 1,024. Without more it goes as far as it goes.
     if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
         let _ = setrlimit(Resource::RLIMIT_NOFILE, hard.min(MOST_FILES).max(soft), hard);
     }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.map_err(|error| ProjectError::NoRuntime {
-        why: describe_failure(&error),
-    })
+    tokio::runtime::Builder::new_current_thread().enable_all().build()
 }

@@ -59,7 +59,6 @@ impl Project {
         let transport = SshTransport::new(inventory.clone(), ssh);
         let found = runtime.block_on(read(&transport));
         runtime.block_on(transport.close());
-        runtime.shutdown_background();
         Some(found)
     }
 

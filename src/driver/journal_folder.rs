@@ -78,7 +78,10 @@ pub(super) fn change_folder(folder: &Path) -> std::io::Result<()> {
 pub fn describe_self() -> (String, String) {
     let id = nix::unistd::getuid();
     let known = nix::unistd::User::from_uid(id).ok().flatten();
-    let user = known.map_or_else(|| format!("uid {id}"), |user| user.name);
+    // The static program cannot load the system's modules for LDAP.
+    let ask_system = || duct::cmd!("id", "-un").stdin_null().stderr_null().read().ok();
+    let user = known.map(|it| it.name).or_else(ask_system);
+    let user = user.unwrap_or_else(|| format!("uid {id}"));
     let host = nix::unistd::gethostname().ok();
     let host = host.and_then(|host| host.into_string().ok());
     (user, host.unwrap_or_else(|| "unknown".to_owned()))

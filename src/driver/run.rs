@@ -92,26 +92,22 @@ impl Project {
                 let shape = shape.expect("only a simulated cluster has no transport");
                 let mut recorder = WithOverridden::new(Box::new(recorder), setting.overridden.clone());
                 let cluster = SimulatedCluster::new(shape.clone());
-                let runtime = Rc::new(open_runtime()?);
-                let mut signals = listen(&runtime)?;
+                let runtime = open_runtime()?;
+                let mut signals = listen(runtime)?;
                 let person = ThinkingPerson {
                     inner: person,
-                    runtime: Rc::clone(&runtime),
+                    runtime,
                     terminal: setting.terminal.clone(),
                 };
                 let run = SimulatedRun {
                     cluster: &cluster,
-                    runtime: &runtime,
+                    runtime,
                     signals: &mut signals,
                     terminal: &setting.terminal,
                     environment,
                     session_state: None,
                 };
                 let ending = run.carry_out(plan, options, Box::new(person), &mut recorder);
-                // A thread that still waits for a line of standard input must not hold the end up.
-                if let Some(runtime) = Rc::into_inner(runtime) {
-                    runtime.shutdown_background();
-                }
                 setting.passed_over.replace(cluster.passed_over());
                 Ok(ending)
             }
@@ -128,7 +124,7 @@ impl Project {
         recorder: &mut dyn Recorder,
     ) -> Result<Ending, ProjectError> {
         let runtime = open_runtime()?;
-        let mut signals = listen(&runtime)?;
+        let mut signals = listen(runtime)?;
         let terminal = &setting.terminal;
         let inventory = &plan.inventory;
         let clock = SystemClock::new();
@@ -140,7 +136,7 @@ impl Project {
         }
         let lock = wishes.open(HolderKind::Run, plan, options, transport, &steady)?;
         let run = RealRun {
-            runtime: &runtime,
+            runtime,
             signals: &mut signals,
             transport,
             clock: &clock,
@@ -196,8 +192,6 @@ impl Project {
             runtime.block_on(leave_word(transport, inventory, run));
         }
         runtime.block_on(transport.close());
-        // A thread that still waits for a line of standard input must not hold the end up.
-        runtime.shutdown_background();
         ended
     }
 
@@ -299,6 +293,5 @@ pub(crate) fn put_question(
         },
     );
     let answer = runtime.block_on(person.ask(question));
-    runtime.shutdown_background();
     Ok(answer)
 }

@@ -8,7 +8,7 @@ use super::{ConnectionOptions, LockOptions};
 use crate::journal::{JournalStore, OverriddenFinding, RunJournal};
 use crate::plan::Plan;
 use crate::simulator::PassedOver;
-use crate::transport::{Answers, Listener, Notifier, QuestionListener, Tee, Terminal};
+use crate::transport::{Answers, Listener, LongOutput, Notifier, QuestionListener, Tee, Terminal};
 
 /// How a run meets the world: who answers, how hosts are reached, where output goes.
 #[derive(Default)]
@@ -25,6 +25,8 @@ pub struct Setting {
     pub question_listener: Option<QuestionListener>,
     /// Is told what commands print while they run.
     pub listener: Option<Listener>,
+    /// Collects the lines of long commands for the report.
+    pub long_output: Option<Arc<LongOutput>>,
     /// Where output goes that is too much for memory; it is there.
     pub output_folder: Option<PathBuf>,
     /// Where the run is written down; nowhere: it changes nothing real.
@@ -60,6 +62,6 @@ impl Setting {
             self.output_folder.clone(),
             without_lock_output(self.listener.clone()),
         );
-        Arc::new(Tee::new(folder, listener, plan.secrets()))
+        Arc::new(Tee::new(folder, listener, plan.secrets()).with_long_output(self.long_output.clone()))
     }
 }

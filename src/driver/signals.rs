@@ -1,7 +1,7 @@
 use std::future::{Future, poll_fn};
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ pub fn catch_interrupt() -> Result<Arc<AtomicBool>, ProjectError> {
     let is_pressed = Arc::new(AtomicBool::new(false));
     let runtime = open_runtime()?;
     let pressed = Arc::clone(&is_pressed);
-    std::thread::spawn(move || {
+    crate::threads::spawn(move || {
         runtime.block_on(async {
             let Ok(mut interrupt) = signal(SignalKind::interrupt()) else {
                 return;
@@ -78,7 +78,7 @@ impl Signals {
     /// What the system says when it does not allow that.
     pub fn listen() -> io::Result<Signals> {
         // Whoever started this with `nohup` wants it to outlive the terminal.
-        let hang_up = match is_ignored(SignalKind::hangup()) {
+        let hang_up = match *IGNORES_HANG_UP {
             true => None,
             false => Some(signal(SignalKind::hangup())?),
         };
@@ -114,13 +114,11 @@ impl Signals {
     }
 }
 
-/// Whether this process was started with a signal ignored. Linux lists signal N as bit N - 1.
-fn is_ignored(kind: SignalKind) -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok())
-        .is_some_and(|mask| mask >> (kind.as_raw_value() - 1) & 1 == 1)
-}
+/// Whether this process was started with SIGHUP ignored. A child inherits that, and then survives the signal.
+static IGNORES_HANG_UP: LazyLock<bool> = LazyLock::new(|| {
+    let child = duct::cmd!("/bin/sh", "-c", "kill -s HUP $$");
+    child.stdin_null().stderr_null().run().is_ok()
+});
 
 /// Carries a run out until it ends; `None` when it was broken off by a second signal.
 ///

@@ -1,7 +1,6 @@
 use std::future::{Future, poll_fn};
 use std::io::Write;
 use std::pin::pin;
-use std::rc::Rc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -86,7 +85,7 @@ async fn hear_signals<F: Future>(runtime: &Runtime, run: F) -> F::Output {
 /// A person at the terminal beside a simulated cluster, in which no time passes while they think.
 pub(crate) struct ThinkingPerson<P> {
     pub inner: P,
-    pub runtime: Rc<Runtime>,
+    pub runtime: &'static Runtime,
     pub terminal: Terminal,
 }
 

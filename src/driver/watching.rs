@@ -23,7 +23,7 @@ pub struct WatchedRun {
     read: usize,
     /// The machine on which it was begun or taken up last.
     host: String,
-    runtime: Runtime,
+    runtime: &'static Runtime,
     signals: Signals,
     clock: SystemClock,
     /// How old the run was, and when that was by the clock.

@@ -55,7 +55,7 @@ pub fn serve(choice: InventoryChoice) -> Result<(), String> {
     // The connection holds one message at a time. Those that arrive during a check are taken here, so that
     // the next check sees all of them.
     let (inlet, inbox) = channel();
-    std::thread::spawn(move || receiver.into_iter().try_for_each(|message| inlet.send(message)));
+    crate::threads::spawn(move || drop(receiver.into_iter().try_for_each(|message| inlet.send(message))));
     let mut server = Server {
         send: Box::new(move |message| drop(sender.send(message))),
         clusters: Clusters::new(choice),

@@ -47,13 +47,13 @@ impl Keyboard {
         // A thread of its own: while somebody searches the history, a printer waits.
         let above = editor.printer().map(|printer| {
             let ((above, texts), is_typing) = (channel(), Arc::clone(&is_typing));
-            std::thread::spawn(move || print_above(printer, &texts, &is_typing));
+            crate::threads::spawn(move || print_above(printer, &texts, &is_typing));
             above
         });
         let (wishes, wanted) = channel();
         let (sender, typed) = unbounded_channel();
         // It ends with the process: nobody can be called away from a keyboard.
-        std::thread::spawn(move || serve(editor, &wanted, &sender, &is_typing));
+        crate::threads::spawn(move || serve(editor, &wanted, &sender, &is_typing));
         Keyboard {
             wishes,
             typed: Mutex::new(typed),

@@ -343,7 +343,11 @@ impl Executor<'_> {
             StepKind::Locally(body) => {
                 let mut inner = context.clone();
                 inner.frame.place = ExecutionTarget::Local;
-                self.sequence(inner, body, cleanups).await
+                let work = Box::pin(self.sequence(inner, body, cleanups));
+                match context.node() {
+                    Some(_) => work.await,
+                    None => self.passing_time(work).await,
+                }
             }
             StepKind::Command(call) => self.gated_command(context, step, call).await,
             StepKind::Service(call) => self.services().service(context, call).await,

@@ -1,14 +1,13 @@
-//! Folders on their way: as an archive, which `tar` makes and takes.
+//! Folders on their way, as tar archives.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, BufReader, BufWriter, PipeWriter, Write};
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::PermissionsExt;
-use std::os::unix::process::CommandExt;
-use std::path::{Component, Path};
-use std::process::{Child, Command, Stdio};
+use std::os::unix::fs::{FileTypeExt, PermissionsExt};
+use std::path::{Component, Path, PathBuf};
+use std::sync::mpsc::{Receiver, channel};
 
 use data_encoding::BASE64;
 use percent_encoding::percent_decode;
@@ -16,30 +15,39 @@ use tempfile::TempDir;
 
 /// The archive of a folder, or of some of its entries, to be read like a file.
 pub(super) fn pack(folder: &Path, only: Option<&[Vec<u8>]>) -> io::Result<File> {
-    let mut command = Command::new("tar");
-    command.env_remove("TAR_OPTIONS");
-    command.args(["-cf", "-", "-C"]).arg(folder);
-    let mut names = Vec::new();
-    match only {
-        Some(only) => {
-            command.args(["--null", "--no-recursion", "--no-unquote", "-T", "-"]);
-            // The node has chosen the names, and must not get anything from outside the folder.
-            if let Some(name) = only.iter().find(|name| !is_inside(folder, name)) {
-                let name = String::from_utf8_lossy(name);
-                return Err(io::Error::other(format!("{name} is not in it")));
-            }
-            names = only.join(&0);
-        }
-        None => drop(command.arg(".")),
+    // The node has chosen the names, and must not get anything from outside the folder.
+    if let Some(name) = only.into_iter().flatten().find(|name| !is_inside(folder, name)) {
+        let name = String::from_utf8_lossy(name);
+        return Err(io::Error::other(format!("{name} is not in it")));
     }
-    let mut tar = start(&mut command)?;
-    let archive = tar.stdout.take().expect("it is piped");
+    let is_whole = only.is_none();
+    let mut due = match only {
+        Some(only) => Vec::from_iter(only.iter().rev().map(|it| PathBuf::from(OsStr::from_bytes(it)))),
+        None => vec![PathBuf::from("./")],
+    };
+    let (folder, (reader, writer)) = (folder.to_path_buf(), io::pipe()?);
+    let write = move || {
+        let mut archive = tar::Builder::new(BufWriter::with_capacity(1 << 16, writer));
+        archive.follow_symlinks(false);
+        // The tar of BusyBox reads no sparse files.
+        archive.sparse(false);
+        while let Some(name) = due.pop() {
+            let path = folder.join(&name);
+            let kind = path.symlink_metadata()?.file_type();
+            if !kind.is_socket() {
+                archive.append_path_with_name(&path, &name)?;
+            }
+            if is_whole && kind.is_dir() {
+                for entry in path.read_dir()? {
+                    due.push(name.join(entry?.file_name()));
+                }
+            }
+        }
+        archive.into_inner()?.flush()
+    };
     // It ends when nobody reads on. Who reads the archive checks what has come.
-    std::thread::spawn(move || {
-        let _ = tar.stdin.take().expect("it is piped").write_all(&names);
-        tar.wait()
-    });
-    Ok(OwnedFd::from(archive).into())
+    crate::threads::spawn(move || drop(write()));
+    Ok(OwnedFd::from(reader).into())
 }
 
 /// Reads lines of percent-encoded names in base64. Anything else, such as `-`, stands for the whole folder.
@@ -59,16 +67,6 @@ fn is_inside(folder: &Path, name: &[u8]) -> bool {
         && passed.all(|above| {
             above.file_name().is_none() || !folder.join(above.components().as_path()).is_symlink()
         })
-}
-
-/// Starts `tar` in a process group of its own, so that Ctrl-C does not end it before the current step is finished.
-fn start(command: &mut Command) -> io::Result<Child> {
-    let command = command
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null());
-    let started = command.process_group(0).spawn();
-    started.map_err(|error| io::Error::other(format!("`tar` cannot be started: {error}")))
 }
 
 /// How many bytes a file has, or the files in a folder, or some of them.
@@ -93,7 +91,8 @@ pub(super) fn measure(path: &Path, only: Option<&[Vec<u8>]>) -> u64 {
 /// A folder that is unpacked aside, until all of it is there.
 pub(super) struct Unpacked {
     aside: TempDir,
-    tar: Child,
+    pipe: PipeWriter,
+    outcome: Receiver<io::Result<()>>,
 }
 
 impl Unpacked {
@@ -102,28 +101,28 @@ impl Unpacked {
         let aside = tempfile::Builder::new().tempdir_in(beside)?;
         let folder = aside.path().join("all");
         fs::create_dir(&folder)?;
-        let own = ["-xf", "-", "--no-same-owner", "--no-same-permissions", "-C"];
-        // A command may print one archive after another.
-        let tar = start(
-            Command::new("tar")
-                .env("TAR_OPTIONS", "--ignore-zeros")
-                .args(own)
-                .arg(folder),
-        )?;
-        Ok(Unpacked { aside, tar })
+        // A new folder shows the umask.
+        let umask = !folder.metadata()?.permissions().mode() & 0o777;
+        let ((reader, pipe), (report, outcome)) = (io::pipe()?, channel());
+        crate::threads::spawn(move || {
+            let mut archive = tar::Archive::new(BufReader::with_capacity(1 << 16, reader));
+            archive.set_mask(umask);
+            // A command may print one archive after another.
+            archive.set_ignore_zeros(true);
+            let _ = report.send(archive.unpack(folder));
+        });
+        Ok(Unpacked { aside, pipe, outcome })
     }
 
     /// Takes a piece of the archive.
     pub fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.tar.stdin.as_mut().expect("it is piped").write_all(bytes)
+        self.pipe.write_all(bytes)
     }
 
     /// Puts its files in their places; what else is there stays.
-    pub fn keep(mut self, place: &Path) -> io::Result<()> {
-        drop(self.tar.stdin.take());
-        if !self.tar.wait()?.success() {
-            return Err(io::Error::other("`tar` cannot unpack the received data"));
-        }
+    pub fn keep(self, place: &Path) -> io::Result<()> {
+        drop(self.pipe);
+        self.outcome.recv().map_err(io::Error::other)??;
         let all = self.aside.path().join("all");
         match place.is_dir() {
             true => merge(&all, place),

@@ -26,7 +26,7 @@ impl Backlog {
     pub fn start(write: fn(&[u8]) -> io::Result<()>) -> Arc<Backlog> {
         let backlog = Arc::new(Backlog::default());
         let own = Arc::clone(&backlog);
-        std::thread::spawn(move || {
+        crate::threads::spawn(move || {
             loop {
                 let mut state = own.wait_until(|state| !state.waiting.is_empty());
                 let bytes = std::mem::take(&mut state.waiting);

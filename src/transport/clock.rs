@@ -51,8 +51,12 @@ impl SteadyClock {
 #[async_trait(?Send)]
 impl Clock for SteadyClock {
     fn now(&self) -> Duration {
-        let now = clock_gettime(ClockId::CLOCK_BOOTTIME);
-        now.expect("every Linux has this clock").into()
+        #[cfg(target_os = "linux")]
+        let clock = ClockId::CLOCK_BOOTTIME;
+        // On macOS, this one counts the sleep.
+        #[cfg(not(target_os = "linux"))]
+        let clock = ClockId::CLOCK_MONOTONIC;
+        clock_gettime(clock).expect("the system has this clock").into()
     }
 
     async fn sleep(&self, length: Duration) {

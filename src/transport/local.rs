@@ -101,7 +101,7 @@ impl LocalTransport {
         };
         let group = Arc::new(Group::default());
         let guard = GroupGuard(Arc::clone(&group));
-        let stream = || Capture::new(TeedStream::new(&self.tee, request.node.as_ref()));
+        let stream = || Capture::new(TeedStream::of(&self.tee, request));
         let mut streams = [stream(), stream()];
         streams[0].copy_to(ends.output());
         if let Some(path) = &request.output_file {

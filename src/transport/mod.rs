@@ -12,6 +12,7 @@ mod dry;
 mod input;
 mod io;
 mod local;
+mod long_output;
 mod operator;
 mod output;
 mod passthrough;
@@ -40,6 +41,7 @@ pub(crate) use input::{PIPED_INPUT, in_home, read_local_file};
 pub use io::Io;
 pub(crate) use local::LocalTransport;
 pub use local::name_user;
+pub use long_output::LongOutput;
 pub(crate) use operator::decision::{
     CHOICES_EXPLAINED, FailureDialog, Reaction, describe_failed_step, open_shell, shell_command,
 };
@@ -54,8 +56,8 @@ pub use operator::terminal::Terminal;
 pub(crate) use passthrough::{Destination, Passthrough};
 pub use path::StepPath;
 pub(crate) use simulation::Simulation;
-pub(crate) use ssh::ssh_words;
 pub use ssh::{SshOptions, SshTransport};
+pub(crate) use ssh::{relay_question, ssh_words};
 pub(crate) use standard_input::StandardInput;
 pub(crate) use stop::StopRequest;
 pub use tee::{Listener, Tee};
@@ -393,4 +395,9 @@ pub trait Person {
 pub trait Secrets {
     /// Asks for one and waits for it; `None` when nobody is there to give it.
     async fn ask(&self, prompt: &str) -> Option<Secret>;
+
+    /// Whether somebody is there to be asked.
+    fn is_attended(&self) -> bool {
+        false
+    }
 }

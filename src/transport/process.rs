@@ -171,7 +171,7 @@ fn read_stream(mut pipe: PipeReader, mut sink: impl FnMut(&[u8]) + Send + 'stati
     let (reading, end) = channel();
     let progress = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&progress);
-    std::thread::spawn(move || {
+    crate::threads::spawn(move || {
         let mut buffer = vec![0; 64 << 10];
         while let Ok(count @ 1..) = pipe.read(&mut buffer) {
             counter.fetch_add(1, Ordering::Relaxed);
@@ -187,7 +187,7 @@ fn read_stream(mut pipe: PipeReader, mut sink: impl FnMut(&[u8]) + Send + 'stati
 /// process that a command left running may never read them.
 fn pass_in(input: Pieces) -> io::Result<PipeReader> {
     let (reader, mut writer) = io::pipe()?;
-    std::thread::spawn(move || {
+    crate::threads::spawn(move || {
         // A command that does not read all of it has closed the pipe.
         let _ = input.write_to(&mut writer);
     });

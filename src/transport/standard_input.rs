@@ -9,8 +9,6 @@ use std::os::fd::AsFd;
 use std::os::unix::fs::{FileExt, FileTypeExt, MetadataExt};
 use std::sync::{Arc, Mutex, OnceLock};
 
-use nix::errno::Errno;
-use nix::fcntl::{FcntlArg, SpliceFFlags, fcntl, tee};
 use nix::poll::{PollFd, PollFlags, poll};
 
 use super::input::Source;
@@ -139,7 +137,11 @@ impl Stream {
 }
 
 /// All that is in a pipe, without taking it out, and whether the pipe is full.
+#[cfg(target_os = "linux")]
 fn peek(pipe: &File) -> io::Result<(Vec<u8>, bool)> {
+    use nix::errno::Errno;
+    use nix::fcntl::{FcntlArg, SpliceFFlags, fcntl, tee};
+
     // A pipe of the same size takes all of it in one call.
     let size = fcntl(pipe, FcntlArg::F_GETPIPE_SZ)?;
     let (mut reader, writer) = io::pipe()?;
@@ -158,6 +160,12 @@ fn peek(pipe: &File) -> io::Result<(Vec<u8>, bool)> {
     let mut all = Vec::new();
     reader.read_to_end(&mut all)?;
     Ok((all, is_full))
+}
+
+/// Elsewhere a pipe can only be read, as `ssh` does.
+#[cfg(not(target_os = "linux"))]
+fn peek(_: &File) -> io::Result<(Vec<u8>, bool)> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// The input so far, kept in a temporary file. If that file fills up, the rest stays in memory.

@@ -7,6 +7,8 @@ use std::sync::{Arc, OnceLock};
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 
+use super::Request;
+use super::long_output::{LongOutput, Stream};
 use crate::inventory::{InventorySecrets, NodeName};
 use crate::value::{Secret, write_size};
 
@@ -28,6 +30,7 @@ pub type Listener = Arc<dyn Fn(Option<&NodeName>, &str) + Send + Sync>;
 pub struct Tee {
     folder: Option<PathBuf>,
     listener: Option<Listener>,
+    long_output: Option<Arc<LongOutput>>,
     own_secrets: Vec<Secret>,
     /// Built when it is first needed, or when the inventory's secrets are added.
     search: OnceLock<Search>,
@@ -53,6 +56,18 @@ impl Search {
             longest: secrets.iter().map(|secret| secret.len()).max().unwrap_or(0),
         }
     }
+
+    fn blot(&self, text: &str) -> String {
+        match &self.lines {
+            Some(secrets) => secrets.replace_all(text, &vec![BLOT; secrets.patterns_len()]),
+            None => text.to_owned(),
+        }
+    }
+}
+
+/// Hides these secrets, and each of their lines.
+pub(super) fn blot_lines(text: &str, secrets: &[&str]) -> String {
+    Search::of(secrets).blot(text)
 }
 
 impl Tee {
@@ -65,15 +80,28 @@ impl Tee {
         Tee {
             folder,
             listener,
+            long_output: None,
             own_secrets: secrets.cloned().collect(),
             search: OnceLock::new(),
             file_count: AtomicUsize::new(0),
         }
     }
 
+    pub(crate) fn with_long_output(self, long_output: Option<Arc<LongOutput>>) -> Tee {
+        Tee { long_output, ..self }
+    }
+
+    /// Keeps secrets out of the lines of long commands.
+    pub(super) fn hide<'s>(&self, secrets: impl Iterator<Item = &'s str>) {
+        if let Some(long_output) = &self.long_output {
+            long_output.hide(secrets);
+        }
+    }
+
     /// Blots out the inventory's secrets too. A transport calls this before its first command.
     pub(super) fn add_secrets(&self, secrets: &InventorySecrets) {
         self.search_with(secrets.patterns());
+        self.hide(secrets.patterns());
     }
 
     fn search(&self) -> &Search {
@@ -129,13 +157,6 @@ impl Tee {
             }
         }
     }
-
-    fn blot(&self, text: &str) -> String {
-        match &self.search().lines {
-            Some(secrets) => secrets.replace_all(text, &vec![BLOT; secrets.patterns_len()]),
-            None => text.to_owned(),
-        }
-    }
 }
 
 /// A search for secrets, of which the longest at a place is found. Its memory is that of the texts
@@ -154,6 +175,7 @@ pub(super) struct TeedStream {
     node: Option<NodeName>,
     /// The beginning of a line whose end has not come.
     line: Vec<u8>,
+    followed: Option<Arc<Stream>>,
     file: Option<Overflow>,
     /// Why there is no file although there should be.
     failure: Option<String>,
@@ -175,8 +197,16 @@ impl TeedStream {
             tee: Arc::clone(tee),
             node: node.cloned(),
             line: Vec::new(),
+            followed: None,
             file: None,
             failure: None,
+        }
+    }
+
+    pub fn of(tee: &Arc<Tee>, request: &Request) -> TeedStream {
+        TeedStream {
+            followed: tee.long_output.as_ref().and_then(|it| it.follow(request)),
+            ..TeedStream::new(tee, request.node.as_ref())
         }
     }
 
@@ -201,6 +231,9 @@ impl TeedStream {
 
     /// Listens to what has come.
     pub fn hear(&mut self, bytes: &[u8]) {
+        if let Some(stream) = &self.followed {
+            stream.push(bytes);
+        }
         let Some(listener) = &self.tee.listener else {
             return;
         };
@@ -216,7 +249,7 @@ impl TeedStream {
         if let Some(line) = lines.into_iter().find(|line| !line.trim_ascii().is_empty()) {
             let line = String::from_utf8_lossy(&line[..line.len().min(self.line_room())]);
             // Cut last: what is cut off a secret would leave the rest of it.
-            let line = self.tee.blot(&line);
+            let line = self.tee.search().blot(&line);
             listener(self.node.as_ref(), &line[..line.floor_char_boundary(LINE_LIMIT)]);
         }
         let rest = &bytes[last + 1..];

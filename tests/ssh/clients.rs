@@ -12,7 +12,7 @@ use crate::support::{PROGRAM, program};
 
 /// The options on its command lines that `ssh` of OpenSSH 7.4 has, too. Look a new one up in its manual.
 const OLD_OPTIONS: &str = "-oBatchMode -oClearAllForwardings -oConnectTimeout -oControlMaster -oControlPath \
-    -oControlPersist -oRequestTTY -oServerAliveCountMax -oServerAliveInterval";
+    -oControlPersist -oLogLevel -oPreferredAuthentications -oRequestTTY -oServerAliveCountMax -oServerAliveInterval -oStrictHostKeyChecking";
 
 /// A folder with a program `ssh` that does something before it becomes the real one.
 fn wrap_client(server: &Server, before: &str, options: &str) -> PathBuf {

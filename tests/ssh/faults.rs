@@ -77,6 +77,7 @@ fn a_server_that_does_not_answer_is_given_up() {
         for is_openssh_forced in [false, true] {
             let settings = SshSettings {
                 connect_limit: Some(Duration::from_secs(1)),
+                alive_interval: Some(Duration::from_secs(1)),
                 is_openssh_forced,
                 ..settings(&config)
             };

@@ -20,13 +20,6 @@ fn public(server: &Server, key: &str) -> String {
         .to_owned()
 }
 
-fn fingerprint(server: &Server, key: &str) -> String {
-    let told = run(Command::new("ssh-keygen")
-        .arg("-lf")
-        .arg(server.at().join(format!("{key}.pub"))));
-    told.split(' ').nth(1).unwrap_or_default().to_owned()
-}
-
 #[test]
 fn a_known_host_is_let_in() {
     let server = Server::start("");
@@ -79,44 +72,26 @@ fn another_host_is_refused() {
     let server = Server::start("");
     let (port, key) = (server.port, public(&server, "host"));
     make_key(&server.at().join("other"), "ed25519", "");
-    let (other, file) = (public(&server, "other"), server.at().join("known_hosts"));
-    let (shown, file) = (fingerprint(&server, "host"), file.display());
+    let other = public(&server, "other");
     let cases = [
-        (
-            "a new key",
-            String::new(),
-            format!(
-                "unreachable: its host key is not known: ssh-ed25519 {shown}; compare it with the output of `ssh-keygen -lf` on the host, then add it to the known hosts: ssh-keyscan -p {port} 127.0.0.1 >> {file}"
-            ),
-        ),
-        (
-            "a changed key",
-            format!("# first\n[127.0.0.1]:{port} {other}\n"),
-            format!(
-                "unreachable: its host key has changed: the host presents ssh-ed25519 {shown}, but {file}:2 has \
-                 a different key; somebody may be intercepting the connection; if the host was reinstalled, run ssh-keygen -R \
-                 '[127.0.0.1]:{port}' -f {file}, then ssh-keyscan -p {port} 127.0.0.1 >> {file}"
-            ),
-        ),
+        ("a new key", String::new()),
+        ("a changed key", format!("# first\n[127.0.0.1]:{port} {other}\n")),
         (
             "a revoked key",
             format!("[127.0.0.1]:{port} {key}\n@revoked * {key}\n"),
-            format!(
-                "unreachable: its host key ssh-ed25519 {shown} is marked as revoked in {file}:2; generate a new host key"
-            ),
         ),
     ];
-    for (what, known, expected) in cases {
+    for (what, known) in cases {
         write_known(&server, &known);
-        let reach = server.reach("");
-        assert_eq!(reach.run("127.0.0.1", "true"), expected, "{what}");
-        assert!(reach.told.borrow().is_empty(), "{what}: nothing is left to ssh");
-        let forced = server.reach("ForwardAgent yes");
-        assert_begins(
-            what,
-            &forced.run("127.0.0.1", "true"),
-            "unreachable: `ssh` says: ",
-        );
+        for first in ["", "ForwardAgent yes"] {
+            let ended = server.reach(first).run("127.0.0.1", "true");
+            assert_begins(what, &ended, "unreachable: ");
+            assert!(ended.contains(&format!("[127.0.0.1]:{port}")), "{what}: {ended}");
+            assert_eq!(
+                fs::read_to_string(server.at().join("known_hosts")).ok().as_ref(),
+                Some(&known)
+            );
+        }
     }
 }
 
@@ -127,13 +102,6 @@ fn a_new_key_is_taken_only_when_it_is_asked_for() {
         write_known(&server, "");
         let reach = server.reach(&format!("StrictHostKeyChecking {word}"));
         assert_eq!(reach.run("127.0.0.1", "true"), r#"0 "" """#);
-        let told = reach.told.borrow().join("");
-        assert!(
-            told.contains(
-                "the host key is new, and StrictHostKeyChecking allows `ssh` to add it to known_hosts"
-            ),
-            "{told}"
-        );
         let known = fs::read_to_string(server.at().join("known_hosts")).expect("it is there");
         assert!(!known.is_empty());
         assert_eq!(server.reach("").run("127.0.0.1", "true"), r#"0 "" """#);
@@ -157,27 +125,15 @@ fn an_authority_speaks_for_its_hosts() {
     };
     let cases = [
         ("good", "authority", "127.0.0.1", &[][..], r#"0 "" """#),
-        (
-            "for another host",
-            "authority",
-            "127.0.0.9",
-            &[],
-            "unreachable: its host certificate is not valid: it is for 127.0.0.9, not for 127.0.0.1",
-        ),
+        ("for another host", "authority", "127.0.0.9", &[], "unreachable: "),
         (
             "it has expired",
             "authority",
             "127.0.0.1",
             &["-V", "20200101:20200102"],
-            "unreachable: its host certificate is not valid: it has expired",
+            "unreachable: ",
         ),
-        (
-            "another authority",
-            "stranger",
-            "127.0.0.1",
-            &[],
-            "unreachable: its host certificate is not valid: it is signed by ssh-ed25519 SHA256:",
-        ),
+        ("another authority", "stranger", "127.0.0.1", &[], "unreachable: "),
     ];
     for (what, with, names, more, expected) in cases {
         sign(with, names, more);
@@ -188,7 +144,7 @@ fn an_authority_speaks_for_its_hosts() {
         if what == "good" {
             write_known(&certified, &format!("{known}@revoked * {authority}\n"));
             let ended = certified.reach("").run("127.0.0.1", "true");
-            assert!(ended.contains("is marked as revoked in"), "{ended}");
+            assert_begins("a revoked authority", &ended, "unreachable: ");
         }
     }
 }

@@ -5,14 +5,13 @@ use std::io::{BufRead, BufReader};
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
-use crate::server::{Reach, Server, assert_begins, describe, request, settings};
+use crate::server::{Server, assert_begins};
 use crate::support::sshd::{make_key, run};
-use quorate::inventory::{Node, NodeName};
 
 const DONE: &str = r#"0 "" """#;
 
 /// Lets the keys in, and no others.
-fn let_in(server: &Server, keys: &[&str]) {
+pub fn let_in(server: &Server, keys: &[&str]) {
     let texts = keys
         .iter()
         .map(|key| fs::read_to_string(server.at().join(format!("{key}.pub"))).expect("it is there"));
@@ -20,14 +19,14 @@ fn let_in(server: &Server, keys: &[&str]) {
 }
 
 /// An agent, which ends with this.
-struct Agent(
+pub struct Agent(
     Child,
-    String,
+    pub String,
     #[expect(dead_code, reason = "the agent writes to it")] BufReader<ChildStdout>,
 );
 
 impl Agent {
-    fn start(server: &Server) -> Agent {
+    pub fn start(server: &Server) -> Agent {
         let socket = server.at().join("agent");
         let mut child = Command::new("ssh-agent")
             .args(["-D", "-a"])
@@ -42,7 +41,7 @@ impl Agent {
         Agent(child, socket.display().to_string(), output)
     }
 
-    fn add(&self, server: &Server, key: &str) {
+    pub fn add(&self, server: &Server, key: &str) {
         run(Command::new("ssh-add")
             .arg("-q")
             .arg(server.at().join(key))
@@ -100,8 +99,7 @@ fn a_key_on_a_device_does_not_end_the_login() {
     let_in(&server, &["device"]);
     let reach = server.reach(&first);
     assert_begins("no device here", &reach.run("127.0.0.1", "true"), "unreachable: ");
-    let told = reach.told.borrow().join("\n");
-    assert!(told.contains("is on a hardware token"), "{told}");
+    assert_eq!(reach.told.borrow().len(), 1, "it is left to ssh");
 }
 
 #[test]
@@ -132,55 +130,7 @@ fn a_wrong_key_is_refused() {
 }
 
 #[test]
-fn a_passphrase_is_asked_for_once() {
-    let server = Server::start("");
-    make_key(&server.at().join("locked"), "ed25519", "sesame");
-    let_in(&server, &["locked"]);
-    let first = format!("IdentityFile {}/locked", server.at().display());
-    let config = server.configure(&first);
-    let nodes = || -> Vec<Node> {
-        let names = (1..9).map(|number| NodeName::from(format!("127.0.0.{number}")));
-        names.map(Node::new).collect()
-    };
-    let requests: Vec<_> = nodes()
-        .iter()
-        .map(|node| request(node.name.as_str(), "true"))
-        .collect();
-    let prompt = format!("Passphrase for the key {}/locked: ", server.at().display());
-    let cases = [
-        (Some("sesame"), DONE.to_owned()),
-        (
-            Some("wrong"),
-            format!(
-                "unreachable: the login as ops was refused; tried: {0}/user; {0}/locked (not usable: the passphrase is wrong)",
-                server.at().display()
-            ),
-        ),
-        (
-            None,
-            format!(
-                "unreachable: the login as ops was refused; tried: {0}/user; {0}/locked (not usable: it has a \
-                 passphrase, but none was given; add the key to the agent with ssh-add)",
-                server.at().display()
-            ),
-        ),
-    ];
-    for (secret, expected) in cases {
-        let reach = Reach::with_secret(nodes(), settings(&config), secret);
-        for ended in reach.carry_out_together(&requests) {
-            assert_eq!(describe(ended), expected);
-        }
-        assert_eq!(*reach.knows.asked.borrow(), [prompt.as_str()]);
-    }
-    // A key that the host does not take is not asked about.
-    let_in(&server, &["user"]);
-    let reach = Reach::with_secret(nodes(), settings(&config), None);
-    assert_eq!(reach.run("127.0.0.1", "true"), DONE);
-    assert!(reach.knows.asked.borrow().is_empty());
-}
-
-#[test]
-fn a_certificate_lets_its_key_in() {
+fn a_certificate_in_another_file_lets_the_agents_key_in() {
     let authority = tempfile::tempdir().expect("a temporary folder");
     let file = authority.path().join("authority");
     make_key(&file, "ed25519", "");
@@ -190,27 +140,23 @@ fn a_certificate_lets_its_key_in() {
     assert_begins(
         "no certificate",
         &server.reach("").run("127.0.0.1", "true"),
-        "unreachable: the login as ops was refused",
+        "unreachable: ",
     );
     run(Command::new("ssh-keygen")
         .args(["-q", "-s"])
         .arg(&file)
         .args(["-I", "id", "-n", "ops"])
         .arg(server.at().join("user.pub")));
-    let reach = server.reach("");
-    assert_eq!(reach.run("127.0.0.1", "true"), DONE, "beside the key");
     let agent = Agent::start(&server);
     agent.add(&server, "user");
-    let named = server.at().join("user-cert.pub");
     let moved = server.at().join("elsewhere.pub");
-    fs::rename(named, &moved).expect("it can be moved");
+    fs::rename(server.at().join("user-cert.pub"), &moved).expect("it can be moved");
     let reach = server.reach(&format!(
         "IdentityAgent {}\nCertificateFile {}",
         agent.1,
         moved.display()
     ));
-    assert_eq!(reach.run("127.0.0.1", "true"), DONE, "with the agent's key");
-    assert!(reach.told.borrow().is_empty(), "nothing is left to ssh");
+    assert_eq!(reach.run("127.0.0.1", "true"), DONE);
 }
 
 #[test]

@@ -8,6 +8,7 @@ mod faults;
 mod files;
 mod hosts;
 mod keys;
+mod logins;
 mod many;
 mod outcomes;
 mod program;

@@ -38,16 +38,26 @@ fn no_session_at_all_is_told() {
 
 #[test]
 fn a_server_that_turns_connections_away_is_asked_again() {
-    let server = Server::start("MaxStartups 2:100:2");
-    let config = server.configure("");
-    let nodes = nodes(24);
-    let requests: Vec<_> = nodes
-        .iter()
-        .map(|node| request(node.name.as_str(), "true"))
-        .collect();
-    let reach = Reach::new(nodes, settings(&config));
-    for ended in reach.carry_out_together(&requests) {
-        assert_eq!(describe(ended), DONE);
+    let (gate, server) = (
+        Server::start("MaxStartups 2:100:2"),
+        Server::start("MaxStartups 100"),
+    );
+    let gate_config = gate.configure("");
+    let proxy = format!(
+        "ProxyCommand ssh -q -F {} -W %h:%p 127.0.0.1",
+        gate_config.display()
+    );
+    for (server, first, count) in [
+        (&gate, "", 24),
+        (&gate, "ForwardAgent yes", 8),
+        (&server, &*proxy, 8),
+    ] {
+        let nodes = nodes(count);
+        let requests = Vec::from_iter(nodes.iter().map(|node| request(node.name.as_str(), "true")));
+        let reach = Reach::new(nodes, settings(&server.configure(first)));
+        for ended in reach.carry_out_together(&requests) {
+            assert_eq!(describe(ended), DONE, "{first}");
+        }
     }
 }
 

@@ -395,3 +395,43 @@ fn a_run_works_under_each_login_shell() {
         assert_eq!((ended, has_answered), (code, code == 0), "{user}: {said}");
     }
 }
+
+#[test]
+fn a_long_command_prints_its_lines_into_a_log_as_they_come() {
+    let server = Server::start("");
+    let (at, config) = (server.at(), server.configure(""));
+    let inventory =
+        "name = \"long\"\n[groups]\nall = \"127.0.0.1\"\n[variables]\ndb_password = \"Tr0ub4dor\"\n";
+    let waiting = format!("until [ -e {}/go ]; do sleep 0.1; done", at.display());
+    let work =
+        format!("echo early $db_password | tr e E; echo Tr0ub4dor >&2; {waiting}; printf late | tr e E");
+    fs::write(at.join("cluster.toml"), inventory).expect("it can be written");
+    for place in ["on all", "locally"] {
+        fs::write(at.join("test.runbook"), format!("{place} < run \"{work}\" >\n"))
+            .expect("it can be written");
+        let mut command = program();
+        command
+            .args(["run", "test.runbook", "--ssh-config"])
+            .arg(&config)
+            .current_dir(at);
+        command
+            .env("XDG_STATE_HOME", at.join("state"))
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped());
+        let (mut child, mut log) = (command.spawn().expect("it starts"), String::new());
+        for line in BufReader::new(child.stdout.take().expect("it is piped")).lines() {
+            log += &(line.expect("it is text") + "\n");
+            // The command ends only once its first line is in the log.
+            if log.contains("Early") {
+                fs::write(at.join("go"), "").expect("it can be written");
+            }
+        }
+        let counts = ["Early ***", "latE", "Tr0ub4dor"].map(|it| log.matches(it).count());
+        assert_eq!(
+            (child.wait().expect("it ends").code(), counts),
+            (Some(0), [1, 1, 0]),
+            "{log}"
+        );
+        fs::remove_file(at.join("go")).expect("it is there");
+    }
+}

@@ -1,4 +1,4 @@
-//! Jump hosts, programs, and what is uses the system's ssh.
+//! Jump hosts, programs, and what is left to the system's ssh.
 
 use std::fs;
 use std::process::Command;
@@ -55,16 +55,16 @@ fn hosts_behind_others_are_reached() {
     );
     assert!(lost.ends_with(": connection refused"), "{lost}");
     let ended = reach.run("127.0.0.7", "true");
-    assert_eq!(
-        ended,
-        "unreachable: its ProxyCommand exited before the server sent its ssh banner: the gate is closed"
+    assert!(
+        ended.starts_with("unreachable: ") && ended.contains("the gate is closed"),
+        "{ended}"
     );
     let circle = reach.run("circle", "true");
     assert!(
         circle.contains("the jump hosts form a loop (ProxyJump)"),
         "{circle}"
     );
-    assert!(reach.told.borrow().is_empty(), "nothing is left to ssh");
+    assert_eq!(reach.told.borrow().len(), 2, "only a ProxyCommand is left to ssh");
 }
 
 #[test]
@@ -77,6 +77,10 @@ fn what_is_not_covered_is_left_to_ssh_and_says_why() {
         ),
         (
             "KexAlgorithms sntrup761x25519-sha512@openssh.com",
+            "its configuration needs key exchanges (KexAlgorithms) that quorate does not support",
+        ),
+        (
+            "KexAlgorithms sntrup761x25519-sha512@openssh.com,curve25519-sha256",
             "its configuration needs key exchanges (KexAlgorithms) that quorate does not support",
         ),
         (

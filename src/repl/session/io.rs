@@ -116,7 +116,7 @@ pub struct SessionOptions {
 
 /// The connections, clock and terminal of a session, which stay from line to line.
 pub(super) struct SessionIo {
-    pub runtime: Runtime,
+    pub runtime: &'static Runtime,
     pub signals: Signals,
     terminal: Terminal,
     lock: LockOptions,
@@ -137,7 +137,7 @@ impl SessionIo {
         options: SessionOptions,
     ) -> Result<SessionIo, ProjectError> {
         let runtime = open_runtime()?;
-        let signals = listen(&runtime)?;
+        let signals = listen(runtime)?;
         let cluster = match shape {
             Some(shape) => {
                 let cluster = SimulatedCluster::new(shape.clone());
@@ -202,7 +202,7 @@ impl SessionIo {
                     }
                 };
                 let run = RealRun {
-                    runtime: &self.runtime,
+                    runtime: self.runtime,
                     signals: &mut self.signals,
                     transport,
                     clock,
@@ -255,7 +255,7 @@ impl SessionIo {
         };
         let run = SimulatedRun {
             cluster,
-            runtime: &self.runtime,
+            runtime: self.runtime,
             signals: &mut self.signals,
             terminal: &self.terminal,
             environment,
@@ -338,8 +338,6 @@ impl SessionIo {
         if let Cluster::Real(transport, ..) = &self.cluster {
             self.runtime.block_on(transport.close());
         }
-        // A thread that still waits for a line must not hold the end up.
-        self.runtime.shutdown_background();
     }
 }
 

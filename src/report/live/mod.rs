@@ -12,6 +12,7 @@ mod tests;
 use std::collections::{HashMap, HashSet};
 use std::io::Write;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use self::brief::Brief;
@@ -29,6 +30,7 @@ use crate::diagnostic::text::write_count;
 use crate::inventory::{NodeName, NodeSet, forget_node};
 use crate::journal::{Event, EventKind, FanOut, Recorder, StepResult};
 use crate::plan::StepId;
+use crate::transport::{LongOutput, StepPath};
 
 /// How the report is drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,6 +83,9 @@ pub struct LiveReport<'a, W: Write> {
     has_skipped_change: bool,
     /// The commands of the steps in flight.
     in_flight: HashMap<(Option<NodeName>, StepId), Option<String>>,
+    long_output: Option<Arc<LongOutput>>,
+    /// Those of them whose lines are shown as they come.
+    followed: HashSet<StepPath>,
     /// What each wait said last, and when.
     told_waits: HashMap<(StepId, Option<NodeName>), (String, Duration)>,
     /// Troubles that were shown.
@@ -127,6 +132,8 @@ impl<'a, W: Write> LiveReport<'a, W> {
             is_dry: false,
             has_skipped_change: false,
             in_flight: HashMap::new(),
+            long_output: None,
+            followed: HashSet::new(),
             told_waits: HashMap::new(),
             told: HashSet::new(),
             now: Duration::ZERO,
@@ -429,6 +436,7 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
             self.print_gathered(ready);
         }
         self.now = at;
+        self.show_new_lines();
         self.show_heartbeat();
     }
 
@@ -441,6 +449,8 @@ impl<W: Write> Recorder for LiveReport<'_, W> {
         if !self.held.is_empty() {
             self.print("");
         }
+        let without_lines = self.end_long_command(event);
+        let event = without_lines.as_ref().unwrap_or(event);
         if let Some(mut brief) = self.brief.take() {
             let is_shown = self.summarise(&mut brief, event);
             self.brief = Some(brief);

@@ -1,14 +1,16 @@
 //! The lines of the live report about commands and members.
 
 use std::io::Write;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::selection::join_streams;
 use super::{Detail, LiveReport};
 use crate::inventory::NodeName;
-use crate::journal::{EventKind, NO_STEP, StepPlace, StepResult};
+use crate::journal::{Event, EventKind, NO_STEP, StepPlace, StepResult};
 use crate::report::gather::{Mark, ReportLine};
-use crate::report::wording::{failure_mark, fill_in_node, join_command};
+use crate::report::wording::{draw_output, failure_mark, fill_in_node, join_command};
+use crate::transport::LongOutput;
 
 impl<W: Write> LiveReport<'_, W> {
     /// Shows who is away, who is back, and which groups changed; these belong to no step.
@@ -110,5 +112,31 @@ impl<W: Write> LiveReport<'_, W> {
             Some(title) if self.captions.is_titled(place.span) => (title, None),
             command => join_command(place, what, command),
         }
+    }
+
+    /// Shows the lines of long commands as they come.
+    pub(crate) fn following(self, long_output: Option<Arc<LongOutput>>) -> Self {
+        LiveReport { long_output, ..self }
+    }
+
+    pub(super) fn show_new_lines(&mut self) {
+        let Some(long_output) = &self.long_output else {
+            return;
+        };
+        for (path, node, lines) in long_output.take(|it| self.followed.contains(it)) {
+            // The lines of several hosts mix, so each names its own.
+            let margin = format!("  {}  ", node.as_ref().map_or("locally", NodeName::as_str));
+            self.print_as_is(&draw_output(&lines, &margin, usize::MAX, "", self.paint()));
+            self.followed.insert(path);
+        }
+    }
+
+    /// If this event ends such a command, shows its last lines, and returns the event without them.
+    pub(super) fn end_long_command(&mut self, event: &Event) -> Option<Event> {
+        let EventKind::StepEnded { place, .. } = &event.what else {
+            return None;
+        };
+        self.show_new_lines();
+        self.followed.remove(&place.path).then(|| event.without_output())
     }
 }

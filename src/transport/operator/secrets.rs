@@ -5,43 +5,38 @@ use std::sync::{Mutex, PoisonError};
 
 use async_trait::async_trait;
 
+use super::terminal::Typed;
 use crate::transport::{Secrets, Terminal};
 use crate::value::Secret;
-
-/// The person at the terminal, who types without being seen; nobody when standard input is none.
-pub struct TerminalSecrets {
-    /// Where they sit.
-    pub terminal: Terminal,
-}
-
-#[async_trait(?Send)]
-impl Secrets for TerminalSecrets {
-    async fn ask(&self, prompt: &str) -> Option<Secret> {
-        if !std::io::stdin().is_terminal() {
-            return None;
-        }
-        let _turn = self.terminal.take().await;
-        let prompt = prompt.to_owned();
-        let typed = tokio::task::spawn_blocking(move || rpassword::prompt_password(prompt)).await;
-        typed.ok()?.ok().map(Secret::new)
-    }
-}
 
 /// What the person has typed in this process, by its prompt. One command can connect several times.
 static TYPED: Mutex<BTreeMap<String, Secret>> = Mutex::new(BTreeMap::new());
 
-/// Answers a prompt with what was typed before. If the same prompt comes again, that was wrong, and the person is asked.
+/// Asks at the terminal, or answers a prompt with what was typed before. If the same prompt comes again, that was wrong, and the person is asked.
 pub(crate) struct RememberedSecrets {
-    person: TerminalSecrets,
+    terminal: Terminal,
     answered: RefCell<HashSet<String>>,
 }
 
 impl RememberedSecrets {
     pub(crate) fn new(terminal: Terminal) -> RememberedSecrets {
         RememberedSecrets {
-            person: TerminalSecrets { terminal },
+            terminal,
             answered: RefCell::default(),
         }
+    }
+
+    async fn read(&self, prompt: &str) -> Option<Secret> {
+        let _turn = self.terminal.take().await;
+        // Only about a new host key does `ssh` write several lines. It would repeat its question after any other word.
+        if prompt.contains('\n') {
+            eprint!("{prompt}");
+            let is_yes = matches!(self.terminal.read_line().await, Typed::Line(it) if it.trim() == "yes");
+            return is_yes.then(|| Secret::new("yes"));
+        }
+        let prompt = prompt.to_owned();
+        let typed = tokio::task::spawn_blocking(move || rpassword::prompt_password(prompt)).await;
+        typed.ok()?.ok().map(Secret::new)
     }
 }
 
@@ -53,10 +48,15 @@ impl Secrets for RememberedSecrets {
         let earlier = typed().remove(prompt).filter(|_| is_first);
         let secret = match earlier {
             Some(secret) => secret,
-            None => self.person.ask(prompt).await?,
+            None if self.is_attended() => self.read(prompt).await?,
+            None => return None,
         };
         typed().insert(prompt.to_owned(), secret.clone());
         Some(secret)
+    }
+
+    fn is_attended(&self) -> bool {
+        std::io::stdin().is_terminal()
     }
 }
 

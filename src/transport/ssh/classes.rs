@@ -7,7 +7,6 @@
 
 use std::fs;
 use std::io::ErrorKind;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use super::pattern::matches_list;
@@ -97,12 +96,8 @@ fn is_system_client() -> bool {
 
 /// The home folder of the account that runs this: `ssh` does not go by `$HOME`.
 fn account_home() -> Option<String> {
-    let user = fs::metadata("/proc/self").ok()?.uid().to_string();
-    let accounts = fs::read_to_string("/etc/passwd").ok()?;
-    accounts.lines().find_map(|line| {
-        let fields: Vec<&str> = line.split(':').collect();
-        (*fields.get(2)? == user).then(|| fields.get(5).map(|home| (*home).to_owned()))?
-    })
+    let account = nix::unistd::User::from_uid(nix::unistd::getuid()).ok()??;
+    account.dir.into_os_string().into_string().ok()
 }
 
 fn user_folder(home: &Option<String>) -> Option<PathBuf> {

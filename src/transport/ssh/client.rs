@@ -81,6 +81,18 @@ impl Client {
         Ok(self.ask_once(key, target).await?.1)
     }
 
+    /// What `ssh` does without any configuration file.
+    pub async fn ask_defaults(&self) -> Result<Configuration, String> {
+        let target = Target {
+            host: "host".to_owned(),
+            options: vec!["-F".to_owned(), "/dev/null".to_owned()],
+        };
+        Ok(self
+            .ask_once((target.options.clone(), Ok(Vec::new())), &target)
+            .await?
+            .1)
+    }
+
     async fn ask_once(&self, key: Key, target: &Target) -> Result<(String, Configuration), String> {
         let cell = self.known.borrow_mut().entry(key).or_default().clone();
         let told = cell.get_or_init(|| async {

@@ -26,6 +26,13 @@ pub(super) struct Limits {
     pub alive_count: usize,
 }
 
+impl Limits {
+    /// How long a host may be silent after the key exchange.
+    pub fn silence(&self) -> Duration {
+        self.alive_interval * u32::try_from(self.alive_count).unwrap_or(u32::MAX)
+    }
+}
+
 /// How long the output may be silent once the command has ended: what it left running in the
 /// background may hold the stream open for ever.
 const DRAIN_TIME: Duration = Duration::from_millis(500);

@@ -10,43 +10,17 @@ use russh::{Preferred, cipher, kex, mac};
 use super::client::Target;
 use super::configuration::Configuration;
 
-/// How a host is reached.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Route {
-    /// By TCP.
-    Direct,
-    /// Through another host.
-    Jump(Target),
-    /// Through a program, its command line complete.
-    Program(String),
-}
-
-/// What is done about a key that is not known.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Strictness {
-    /// It is refused.
-    Refuse,
-    /// A new one is left to `ssh`, which writes it down.
-    AcceptNew,
-    /// A changed one is left to `ssh` as well.
-    AcceptAny,
-}
-
 /// A configuration that this process can follow.
 #[derive(Debug, Clone)]
 pub(super) struct Covered {
-    pub way: Route,
-    pub strictness: Strictness,
+    /// The host through which this one is reached.
+    pub gate: Option<Target>,
     /// The files of known host keys, the user's first.
     pub known_files: Vec<PathBuf>,
     /// The algorithms of both sides' liking, most preferred first.
     pub preferred: Preferred,
-    /// The kinds of certificates that the host may show.
-    pub certificates: Vec<Algorithm>,
     /// The files of private keys, in order.
     pub identities: Vec<PathBuf>,
-    /// The files of certificates, in order.
-    pub certificate_files: Vec<PathBuf>,
     /// The socket of the agent.
     pub agent: Option<PathBuf>,
     /// The variables that the command is given, where the server takes them.
@@ -54,12 +28,8 @@ pub(super) struct Covered {
 }
 
 /// Options that are followed when they are off, and left to `ssh` when they are on.
-const ONLY_OFF: [(&str, &str); 9] = [
+const ONLY_OFF: [(&str, &str); 8] = [
     // the key, what it asks for
-    (
-        "proxyusefdpass",
-        "a proxy that passes a file descriptor (ProxyUseFdpass)",
-    ),
     ("checkhostip", "host key checks by IP address (CheckHostIP)"),
     (
         "verifyhostkeydns",
@@ -80,7 +50,9 @@ const ONLY_OFF: [(&str, &str); 9] = [
 ];
 
 /// Options that are left to `ssh` when they are there at all.
-const ONLY_ABSENT: [(&str, &str); 10] = [
+const ONLY_ABSENT: [(&str, &str); 12] = [
+    ("proxycommand", "a proxy (ProxyCommand)"),
+    ("certificatefile", "a certificate (CertificateFile)"),
     (
         "knownhostscommand",
         "host keys from a command (KnownHostsCommand)",
@@ -96,12 +68,16 @@ const ONLY_ABSENT: [(&str, &str); 10] = [
     ("addressfamily", "a fixed address family (AddressFamily)"),
 ];
 
-/// Looks through a configuration.
+/// Looks through a configuration. `usual` is that of a client without any configuration file.
 ///
 /// # Errors
 ///
 /// What is left to `ssh`, as it goes on "the configuration wants …".
-pub(super) fn cover(configuration: &Configuration, home: &str) -> Result<Covered, String> {
+pub(super) fn cover(
+    configuration: &Configuration,
+    usual: &Configuration,
+    home: &str,
+) -> Result<Covered, String> {
     for (key, wanted) in ONLY_OFF {
         let value = configuration.value(key);
         if value.is_some_and(|value| !matches!(value, "no" | "false" | "auto")) {
@@ -128,25 +104,19 @@ pub(super) fn cover(configuration: &Configuration, home: &str) -> Result<Covered
     let mut known = configuration.files("userknownhostsfile");
     known.extend(configuration.files("globalknownhostsfile"));
     known.retain(|file| file != "none");
-    let (preferred, certificates) = choose_algorithms(configuration)?;
+    let identities = configuration
+        .values("identityfile")
+        .filter(|file| *file != "none");
+    let identities = all(identities.collect())?;
+    let has_certificate = |key: &&PathBuf| Path::new(&format!("{}-cert.pub", key.display())).exists();
+    if let Some(key) = identities.iter().find(has_certificate) {
+        return Err(format!("the certificate of {}", key.display()));
+    }
     Ok(Covered {
-        way: read_way(configuration, home)?,
-        strictness: match configuration.value("stricthostkeychecking") {
-            Some("accept-new") => Strictness::AcceptNew,
-            Some("no" | "off" | "false") => Strictness::AcceptAny,
-            _ => Strictness::Refuse,
-        },
+        gate: configuration.value("proxyjump").map(read_jump).transpose()?,
         known_files: all(known.iter().map(String::as_str).collect())?,
-        preferred,
-        certificates,
-        identities: all(configuration
-            .values("identityfile")
-            .filter(|file| *file != "none")
-            .collect())?,
-        certificate_files: all(configuration
-            .values("certificatefile")
-            .filter(|file| *file != "none")
-            .collect())?,
+        preferred: choose_algorithms(configuration, usual)?,
+        identities,
         agent: find_agent(configuration, &expand)?,
         variables: choose_variables(configuration),
     })
@@ -169,21 +139,6 @@ fn check_authentication(configuration: &Configuration) -> Result<(), String> {
         return Err("large RSA keys (RequiredRSASize)".to_owned());
     }
     Ok(())
-}
-
-fn read_way(configuration: &Configuration, home: &str) -> Result<Route, String> {
-    if let Some(jump) = configuration.value("proxyjump") {
-        return read_jump(jump).map(Route::Jump);
-    }
-    match configuration.value("proxycommand") {
-        Some(command) => {
-            let command = configuration.expand(command, home);
-            command
-                .map(Route::Program)
-                .map_err(|sign| format!("the token {sign} in its ProxyCommand"))
-        }
-        None => Ok(Route::Direct),
-    }
 }
 
 /// The last of the hosts that are jumped over, which is reached over the others.
@@ -225,11 +180,22 @@ pub(super) fn read_jump(written: &str) -> Result<Target, String> {
 }
 
 /// The algorithms that both the configuration and this process know, in its order.
-fn choose_algorithms(configuration: &Configuration) -> Result<(Preferred, Vec<Algorithm>), String> {
+fn choose_algorithms(configuration: &Configuration, usual: &Configuration) -> Result<Preferred, String> {
     let none = |what: &str| format!("{what} that quorate does not support");
-    let mut kexes: Vec<kex::Name> = pick(&configuration.list("kexalgorithms"), |name| {
-        kex::Name::try_from(name).ok().filter(|name| *name != kex::NONE)
-    });
+    let read_kex = |name: &str| kex::Name::try_from(name).ok().filter(|name| *name != kex::NONE);
+    let named = configuration.list("kexalgorithms");
+    let mut kexes = Vec::new();
+    if named == usual.list("kexalgorithms") {
+        kexes.push(kex::MLKEM768X25519_SHA256);
+        kexes.extend(
+            pick(&named, read_kex)
+                .into_iter()
+                .filter(|it| *it != kex::MLKEM768X25519_SHA256),
+        );
+    } else {
+        // If the host has none of these, `ssh` may choose the next one, which quorate lacks.
+        kexes.extend(named.iter().map_while(|name| read_kex(name)));
+    }
     if kexes.is_empty() {
         return Err(none("key exchanges (KexAlgorithms)"));
     }
@@ -250,22 +216,17 @@ fn choose_algorithms(configuration: &Configuration) -> Result<(Preferred, Vec<Al
     if macs.is_empty() {
         return Err(none("MAC algorithms (MACs)"));
     }
-    let wanted = configuration.list("hostkeyalgorithms");
-    let keys = pick(&wanted, read_algorithm);
-    let certificates = pick(&wanted, |name| {
-        read_algorithm(&format!("{}{}", name.strip_suffix("-cert-v01@openssh.com")?, ""))
-    });
+    let keys = pick(&configuration.list("hostkeyalgorithms"), read_algorithm);
     if keys.is_empty() {
         return Err(none("host keys (HostKeyAlgorithms)"));
     }
-    let preferred = Preferred {
+    Ok(Preferred {
         kex: Cow::Owned(kexes),
         cipher: Cow::Owned(ciphers),
         mac: Cow::Owned(macs),
         key: Cow::Owned(keys),
         ..Preferred::DEFAULT
-    };
-    Ok((preferred, certificates))
+    })
 }
 
 fn pick<T>(names: &[&str], read: impl Fn(&str) -> Option<T>) -> Vec<T> {
@@ -322,7 +283,7 @@ pub(super) fn shared_connection(configuration: &Configuration) -> Option<PathBuf
 
 #[cfg(test)]
 mod tests {
-    use super::{Route, Strictness, cover, read_jump};
+    use super::{cover, kex, read_jump};
     use crate::transport::ssh::configuration::Configuration;
 
     const PLAIN: &str = "host n1\nhostname n1\nuser ops\nport 22\nforwardagent no\naddressfamily any\n\
@@ -340,9 +301,8 @@ mod tests {
     fn what_is_not_covered_says_why() {
         let cases = [
             ("", Ok(())),
-            ("proxycommand nc %h %p", Ok(())),
             ("requesttty false", Ok(())),
-            ("proxycommand nc %h %C", Err("the token %C in its ProxyCommand")),
+            ("proxycommand nc %h %p", Err("a proxy (ProxyCommand)")),
             ("forwardagent yes", Err("agent forwarding (ForwardAgent)")),
             ("bindaddress 10.0.0.1", Err("a source address (BindAddress)")),
             (
@@ -373,7 +333,7 @@ mod tests {
             ("identityfile ~/%C", Err("the token %C in `~/%C`")),
         ];
         for (line, expected) in cases {
-            let covered = cover(&with(line), "/home/ops").map(|_| ());
+            let covered = cover(&with(line), &with(""), "/home/ops").map(|_| ());
             assert_eq!(covered, expected.map_err(str::to_owned), "{line}");
         }
     }
@@ -381,17 +341,18 @@ mod tests {
     #[test]
     fn a_covered_configuration_is_followed() {
         let covered = cover(
-            &with(
-                "stricthostkeychecking accept-new\nuserknownhostsfile ~/.ssh/a /b\nidentityagent none\nsetenv A=b",
-            ),
+            &with("userknownhostsfile ~/.ssh/a /b\nidentityagent none\nsetenv A=b"),
+            &with(""),
             "/home/ops",
         )
         .expect("it is covered");
-        assert_eq!(covered.way, Route::Direct);
-        assert_eq!(covered.strictness, Strictness::AcceptNew);
+        assert_eq!(covered.gate, None);
         assert_eq!(covered.known_files.len(), 2);
         assert_eq!(covered.preferred.key.len(), 2);
-        assert_eq!(covered.certificates.len(), 1);
+        assert_eq!(
+            covered.preferred.kex[..2],
+            [kex::MLKEM768X25519_SHA256, kex::CURVE25519]
+        );
         assert_eq!(covered.agent, None);
         assert_eq!(covered.variables, [("A".to_owned(), "b".to_owned())]);
     }

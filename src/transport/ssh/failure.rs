@@ -1,8 +1,9 @@
 //! Why there is no connection, and why a command has no outcome.
 
-use std::path::PathBuf;
+use std::time::Duration;
 
 use super::host_key::describe_loss;
+use crate::value::write_duration;
 
 /// Why there is no connection to a host.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -11,8 +12,33 @@ pub(super) enum Failure {
     Unreachable(String),
     /// `ssh` can do what this process cannot: it goes on "because …".
     LeftToClient(String),
-    /// A key file has a passphrase that has not been asked for.
-    NeedsPassphrase(PathBuf),
+    /// The server has turned the connection away before its greeting, as it does beyond `MaxStartups`.
+    Busy(String),
+}
+
+/// The pause before a busy server is asked again, at first and at most.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(1));
+
+/// Repeats an attempt to connect while the server is busy, up to the limit.
+pub(super) async fn while_busy<T>(
+    limit: Duration,
+    mut attempt: impl AsyncFnMut() -> Result<T, Failure>,
+) -> Result<T, Failure> {
+    let (mut pause, mut waited) = (PAUSES.0, Duration::ZERO);
+    loop {
+        match attempt().await {
+            Err(Failure::Busy(why)) if waited >= limit => {
+                let limit = write_duration(limit);
+                return Err(Failure::Unreachable(format!(
+                    "no connection within {limit}: {why}"
+                )));
+            }
+            Err(Failure::Busy(_)) => tokio::time::sleep(pause).await,
+            made => return made,
+        }
+        waited += pause;
+        pause = (pause * 2).min(PAUSES.1);
+    }
 }
 
 impl From<russh::Error> for Failure {

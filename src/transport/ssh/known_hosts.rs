@@ -1,5 +1,5 @@
-//! The files of known host keys, read as OpenSSH reads them: patterns, hashed names, ports,
-//! `@cert-authority` and `@revoked`.
+//! The files of known host keys, with patterns, hashed names and ports. The built-in client accepts only a key that stands
+//! there. `ssh` judges any other, and every host that has a line with `@cert-authority`.
 
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -10,110 +10,31 @@ use std::rc::Rc;
 
 use data_encoding::BASE64;
 use hmac::{Hmac, KeyInit, Mac};
-use russh::keys::ssh_key::PublicKey;
+use russh::keys::ssh_key::{Algorithm, PublicKey};
 use sha1::Sha1;
 
 use super::pattern::matches_list;
 
-/// What a line says of the keys of its hosts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Marker {
-    /// It is a key of the host.
-    Plain,
-    /// It is the key of an authority that signs keys of the host.
-    Authority,
-    /// It must not be accepted.
-    Revoked,
-}
-
-/// A key in one of the files, and where it stands.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct KnownKey {
-    pub marker: Marker,
-    pub key: PublicKey,
-    /// `FILE:LINE`, for people.
-    pub place: String,
-}
-
-/// The keys that are known of one host.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct KnownHost {
-    /// The name under which they are looked for: `node1`, or `[node1]:2222`.
-    pub name: String,
-    /// Those of this name.
-    pub keys: Vec<KnownKey>,
-    /// Those of the name without its port, which serve when the others say nothing.
-    pub without_port: Vec<KnownKey>,
-}
-
-/// What the files say of a key that a host shows.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Judgement {
-    /// It is the one.
-    Known,
-    /// Nothing is known of the host.
-    New,
-    /// Another key of the host stands there.
-    Changed {
-        /// Where.
-        place: String,
-    },
-    /// It stands there as one that must not be accepted.
-    Revoked {
-        /// Where.
-        place: String,
-    },
-}
+/// The keys by which one host may show itself.
+#[derive(Debug, Clone, Default)]
+pub(super) struct KnownHost(Vec<PublicKey>);
 
 impl KnownHost {
-    /// Judges a plain key.
-    pub fn judge(&self, key: &PublicKey) -> Judgement {
-        if let Some(place) = self.revoked(key) {
-            return Judgement::Revoked { place };
-        }
-        let is_same = |known: &&KnownKey| known.key.key_data() == key.key_data();
-        let plain = || self.plain(&self.keys);
-        if plain().any(|known| is_same(&known)) {
-            return Judgement::Known;
-        }
-        // As the client does: of another key of the same kind first.
-        let same_kind = plain().find(|known| known.key.algorithm() == key.algorithm());
-        if let Some(known) = same_kind.or_else(|| plain().next()) {
-            let place = known.place.clone();
-            return Judgement::Changed { place };
-        }
-        match self.plain(&self.without_port).any(|known| is_same(&known)) {
-            true => Judgement::Known,
-            false => Judgement::New,
-        }
+    pub fn has(&self, key: &PublicKey) -> bool {
+        self.0.iter().any(|it| it.key_data() == key.key_data())
     }
 
-    /// Where a key stands as revoked.
-    pub fn revoked(&self, key: &PublicKey) -> Option<String> {
-        let mut all = self.keys.iter().chain(&self.without_port);
-        let found =
-            all.find(|known| known.marker == Marker::Revoked && known.key.key_data() == key.key_data());
-        found.map(|known| known.place.clone())
-    }
-
-    /// The authorities that may sign keys of this host.
-    pub fn authorities(&self) -> impl Iterator<Item = &KnownKey> {
-        let all = self.keys.iter().chain(&self.without_port);
-        all.filter(|known| known.marker == Marker::Authority)
-    }
-
-    /// The keys by which the host may show itself.
-    pub fn plain_keys(&self) -> impl Iterator<Item = &KnownKey> {
-        self.plain(&self.keys).chain(self.plain(&self.without_port))
-    }
-
-    fn plain<'a>(&self, keys: &'a [KnownKey]) -> impl Iterator<Item = &'a KnownKey> + use<'a> {
-        keys.iter().filter(|known| known.marker == Marker::Plain)
+    /// Whether it has a key of this kind. An RSA key serves with any hash.
+    pub fn has_kind(&self, kind: &Algorithm) -> bool {
+        self.0.iter().any(|known| match (known.algorithm(), kind) {
+            (Algorithm::Rsa { .. }, Algorithm::Rsa { .. }) => true,
+            (known, kind) => known == *kind,
+        })
     }
 }
 
 /// The name under which a host's keys are written.
-pub(super) fn known_name(host: &str, port: u16) -> String {
+fn known_name(host: &str, port: u16) -> String {
     match port {
         22 => host.to_ascii_lowercase(),
         port => format!("[{}]:{port}", host.to_ascii_lowercase()),
@@ -129,8 +50,8 @@ pub(super) struct KnownHosts {
 /// A line, its key not yet read.
 #[derive(Debug)]
 struct KnownHostsEntry {
-    number: usize,
-    marker: Marker,
+    /// Such as `@revoked`; empty for a key of the host.
+    marker: String,
     hosts: String,
     key: String,
 }
@@ -153,30 +74,28 @@ impl KnownHosts {
             None => known_name(host, port),
         };
         let bare = (alias.is_none() && port != 22).then(|| host.to_ascii_lowercase());
-        let mut known = KnownHost {
-            name,
-            ..KnownHost::default()
-        };
+        let (mut own, mut without_port, mut revoked) = (Vec::new(), Vec::new(), KnownHost::default());
         for file in files {
             for line in self.read(file)?.iter() {
-                let list = if line.matches(&known.name) {
-                    &mut known.keys
+                let keys = if line.matches(&name) {
+                    &mut own
                 } else if bare.as_ref().is_some_and(|bare| line.matches(bare)) {
-                    &mut known.without_port
+                    &mut without_port
                 } else {
                     continue;
                 };
                 // A key of a kind that is not known here is none that this connection could use.
-                if let Ok(key) = PublicKey::from_openssh(&line.key) {
-                    list.push(KnownKey {
-                        marker: line.marker,
-                        key,
-                        place: format!("{}:{}", file.display(), line.number),
-                    });
+                let key = PublicKey::from_openssh(&line.key);
+                match line.marker.as_str() {
+                    "" => keys.extend(key),
+                    "@revoked" => revoked.0.extend(key),
+                    _ => return Ok(KnownHost::default()),
                 }
             }
         }
-        Ok(known)
+        let mut keys = if own.is_empty() { without_port } else { own };
+        keys.retain(|it| !revoked.has(it));
+        Ok(KnownHost(keys))
     }
 
     fn read(&self, file: &Path) -> Result<Rc<Vec<KnownHostsEntry>>, String> {
@@ -195,11 +114,7 @@ impl KnownHosts {
                 ));
             }
         };
-        let lines = text
-            .lines()
-            .enumerate()
-            .filter_map(|(index, line)| KnownHostsEntry::read(index + 1, line));
-        let lines = Rc::new(lines.collect::<Vec<KnownHostsEntry>>());
+        let lines = Rc::new(Vec::from_iter(text.lines().filter_map(KnownHostsEntry::read)));
         self.files
             .borrow_mut()
             .insert(file.to_path_buf(), Rc::clone(&lines));
@@ -208,29 +123,12 @@ impl KnownHosts {
 }
 
 impl KnownHostsEntry {
-    fn read(number: usize, line: &str) -> Option<KnownHostsEntry> {
-        let line = line.trim();
-        if line.is_empty() || line.starts_with('#') {
-            return None;
-        }
-        let mut words = line.split_whitespace();
-        let mut hosts = words.next()?;
-        let marker = match hosts {
-            "@cert-authority" => Marker::Authority,
-            "@revoked" => Marker::Revoked,
-            _ => Marker::Plain,
-        };
-        if hosts.starts_with('@') {
-            // Another marker: it is not known what the line means.
-            if marker == Marker::Plain {
-                return None;
-            }
-            hosts = words.next()?;
-        }
+    fn read(line: &str) -> Option<KnownHostsEntry> {
+        let mut words = line.split_whitespace().peekable();
+        let marker = words.next_if(|it| it.starts_with('@')).unwrap_or_default();
         Some(KnownHostsEntry {
-            number,
-            marker,
-            hosts: hosts.to_owned(),
+            marker: marker.to_owned(),
+            hosts: words.next().filter(|it| !it.starts_with('#'))?.to_owned(),
             key: format!("{} {}", words.next()?, words.next()?),
         })
     }
@@ -256,7 +154,7 @@ fn is_hash_of(hashed: &str, name: &str) -> Option<bool> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Judgement, KnownHosts};
+    use super::KnownHosts;
     use russh::keys::ssh_key::PublicKey;
 
     const ONE: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA0ZkkIPYDnyGQBLaDAACK/DiHDRHWRI6xyFmGWNHkj/";
@@ -264,7 +162,7 @@ mod tests {
     /// What `ssh-keygen -H` made of `node1`.
     const HASHED: &str = "|1|t+0rfDjYQM5MpOpg89gi9g9d2Qk=|nzLlh8Pmra3IDpEfzLpT2FrFU/k=";
 
-    fn judge(text: &str, host: &str, port: u16, alias: Option<&str>) -> Judgement {
+    fn is_known(text: &str, host: &str, port: u16, alias: Option<&str>) -> bool {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let file = folder.path().join("known_hosts");
         std::fs::write(&file, text).expect("it can be written");
@@ -272,75 +170,55 @@ mod tests {
         let known = KnownHosts::default()
             .look_up(&[missing, file], host, port, alias)
             .expect("it can be read");
-        match known.judge(&PublicKey::from_openssh(ONE).expect("a key")) {
-            Judgement::Changed { place } => Judgement::Changed {
-                place: place.rsplit(':').next().unwrap_or_default().to_owned(),
-            },
-            Judgement::Revoked { place } => Judgement::Revoked {
-                place: place.rsplit(':').next().unwrap_or_default().to_owned(),
-            },
-            other => other,
-        }
+        known.has(&PublicKey::from_openssh(ONE).expect("a key"))
     }
 
     #[test]
     fn keys_are_judged_as_the_client_does() {
-        let changed = |place: &str| Judgement::Changed {
-            place: place.to_owned(),
-        };
-        let revoked = |place: &str| Judgement::Revoked {
-            place: place.to_owned(),
-        };
-        let (known, new) = (Judgement::Known, Judgement::New);
         let cases = [
-            ("nothing", String::new(), 22, &new),
-            ("its key", format!("node1 {ONE}"), 22, &known),
-            ("a comment", format!("# x\n\nnode1 {ONE} somebody"), 22, &known),
-            ("one of several", format!("a,node1,b {ONE}"), 22, &known),
-            ("a pattern", format!("node* {ONE}"), 22, &known),
-            ("all but this one", format!("node*,!node1 {ONE}"), 22, &new),
-            ("capitals", format!("NODE1 {ONE}"), 22, &known),
-            ("another key", format!("# x\nnode1 {TWO}"), 22, &changed("2")),
-            ("both keys", format!("node1 {TWO}\nnode1 {ONE}"), 22, &known),
-            ("another host's key", format!("node2 {TWO}"), 22, &new),
-            ("a hashed name", format!("{HASHED} {ONE}"), 22, &known),
-            (
-                "a hashed name, another key",
-                format!("{HASHED} {TWO}"),
-                22,
-                &changed("1"),
-            ),
-            ("a port", format!("[node1]:2222 {ONE}"), 2222, &known),
-            ("another port", format!("[node1]:2223 {ONE}"), 2222, &new),
-            ("no port, the same key", format!("node1 {ONE}"), 2222, &known),
-            ("no port, another key", format!("node1 {TWO}"), 2222, &new),
-            ("revoked", format!("@revoked * {ONE}"), 22, &revoked("1")),
+            ("nothing", String::new(), 22, false),
+            ("its key", format!("node1 {ONE}"), 22, true),
+            ("a comment", format!("# x\n\nnode1 {ONE} somebody"), 22, true),
+            ("one of several", format!("a,node1,b {ONE}"), 22, true),
+            ("a pattern", format!("node* {ONE}"), 22, true),
+            ("all but this one", format!("node*,!node1 {ONE}"), 22, false),
+            ("capitals", format!("NODE1 {ONE}"), 22, true),
+            ("another key", format!("# x\nnode1 {TWO}"), 22, false),
+            ("both keys", format!("node1 {TWO}\nnode1 {ONE}"), 22, true),
+            ("another host's key", format!("node2 {TWO}"), 22, false),
+            ("a hashed name", format!("{HASHED} {ONE}"), 22, true),
+            ("a hashed name, another key", format!("{HASHED} {TWO}"), 22, false),
+            ("a port", format!("[node1]:2222 {ONE}"), 2222, true),
+            ("another port", format!("[node1]:2223 {ONE}"), 2222, false),
+            ("no port, the same key", format!("node1 {ONE}"), 2222, true),
+            ("no port, another key", format!("node1 {TWO}"), 2222, false),
+            ("revoked", format!("@revoked * {ONE}"), 22, false),
             (
                 "revoked and known",
                 format!("node1 {ONE}\n@revoked node1 {ONE}"),
                 22,
-                &revoked("2"),
+                false,
             ),
             (
                 "another one revoked",
                 format!("node1 {ONE}\n@revoked * {TWO}"),
                 22,
-                &known,
+                true,
             ),
             (
                 "an authority is no key",
                 format!("@cert-authority * {ONE}"),
                 22,
-                &new,
+                false,
             ),
-            ("an unknown marker", format!("@new node1 {ONE}"), 22, &new),
-            ("no key", "node1 ssh-ed25519".to_owned(), 22, &new),
-            ("a broken key", "node1 ssh-ed25519 AAAA".to_owned(), 22, &new),
+            ("an unknown marker", format!("@new node1 {ONE}"), 22, false),
+            ("no key", "node1 ssh-ed25519".to_owned(), 22, false),
+            ("a broken key", "node1 ssh-ed25519 AAAA".to_owned(), 22, false),
         ];
         for (what, text, port, expected) in cases {
-            assert_eq!(&judge(&text, "node1", port, None), expected, "{what}");
+            assert_eq!(is_known(&text, "node1", port, None), expected, "{what}");
         }
         let aliased = format!("cluster {ONE}\n[node1]:2222 {TWO}");
-        assert_eq!(judge(&aliased, "node1", 2222, Some("cluster")), known);
+        assert!(is_known(&aliased, "node1", 2222, Some("cluster")));
     }
 }

@@ -24,6 +24,7 @@ mod known_hosts;
 mod network;
 mod openssh;
 mod pattern;
+mod questions;
 mod read_ahead;
 mod reply;
 mod retry;
@@ -55,6 +56,7 @@ use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_envi
 use client::Target;
 use failure::Lost;
 use network::{Link, Network};
+pub(crate) use questions::relay_question;
 use read_ahead::ReadAhead;
 use reply::Reply;
 use retry::CutHosts;
@@ -207,6 +209,8 @@ impl SshTransport {
             (receiver, lines) =
                 self.secret_settings
                     .deliver(&self.inventory.installation, &node.name, text)?;
+            self.tee
+                .hide(self.secret_settings.hidden().iter().map(Secret::reveal));
             code += &with_environment(&receiver, &node.environment);
             match request.command.kind {
                 CommandKind::Service => code.push_str(&UNIT_PROGRAM),
@@ -531,13 +535,12 @@ impl SshTransport {
                 Some(input) => pieces.map(|it| it.followed(input, request, &self.tee)),
                 None => pieces,
             };
-            let mut reply = Reply::new(&self.mark, &self.tee, request.node.as_ref());
+            let mut reply = Reply::new(&self.mark, &self.tee, request);
             reply.output.copy_to(ends.output());
             if let Some(password) = password {
                 let pieces = input.unwrap_or_default();
                 input = Some(pieces.behind(password, reply.output.when_begun()));
             }
-            reply.may_kill = request.purpose != Purpose::Act;
             // ssh ends both streams together.
             reply.remark = remark_on_open_output(request, true);
             if let Some(path) = &request.output_file {

@@ -6,8 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use futures_util::future::{LocalBoxFuture, Shared};
-use tempfile::TempDir;
+use futures_util::future::{LocalBoxFuture, Shared, join};
 use tokio::sync::Semaphore;
 
 use super::client::{Client, Target};
@@ -18,7 +17,8 @@ use super::establish::establish;
 use super::failure::{Failure, Lost};
 use super::identity::KeyFiles;
 use super::known_hosts::KnownHosts;
-use super::openssh::Master;
+use super::openssh::{Master, Sockets};
+use super::questions::Questions;
 use super::reply::Reply;
 use crate::inventory::SshSettings;
 use crate::transport::Secrets;
@@ -26,12 +26,10 @@ use crate::transport::input::Pieces;
 
 /// How many names are looked up at once.
 const MOST_LOOKUPS: usize = 16;
-/// How many masters of `ssh` are started at once.
+/// How many masters of `ssh` are started at once. One behind a proxy counts twice: by default, a jump host admits ten.
 const MOST_MASTERS: usize = 16;
 /// How many hosts may be jumped over one after the other.
 const LONGEST_CHAIN: usize = 8;
-/// The longest temporary folder that has room for sockets, in bytes.
-const LONGEST_FOLDER: usize = 64;
 
 /// A connection to a host, of one kind or the other.
 #[derive(Clone)]
@@ -52,15 +50,18 @@ enum Slot {
 pub(super) struct Network {
     pub known_hosts: KnownHosts,
     pub key_files: KeyFiles,
+    questions: Questions,
     pub lookups: Semaphore,
     pub client: Client,
     settings: SshSettings,
     slots: RefCell<HashMap<Target, Slot>>,
-    folder: RefCell<Option<TempDir>>,
+    sockets: RefCell<Option<Sockets>>,
     masters: Semaphore,
     master_count: Cell<usize>,
     /// The hosts that need an interactive login, and are reached through the user's shared connection.
     needing_person: RefCell<HashSet<Target>>,
+    /// The hosts that are left to `ssh`. Another attempt of the built-in client would be a failed login in their logs.
+    left_to_client: RefCell<HashSet<Target>>,
     /// Told, once for each host, why it is left to `ssh`.
     tell: Box<dyn Fn(&str)>,
 }
@@ -70,15 +71,17 @@ impl Network {
     pub fn new(settings: SshSettings, secrets: Rc<dyn Secrets>, tell: Box<dyn Fn(&str)>) -> Network {
         Network {
             known_hosts: KnownHosts::default(),
-            key_files: KeyFiles::new(secrets),
+            key_files: KeyFiles::default(),
+            questions: Questions::new(secrets),
             lookups: Semaphore::new(MOST_LOOKUPS),
             client: Client::new(settings.config.clone()),
             settings,
             slots: RefCell::default(),
-            folder: RefCell::default(),
+            sockets: RefCell::default(),
             masters: Semaphore::new(MOST_MASTERS),
             master_count: Cell::new(0),
             needing_person: RefCell::default(),
+            left_to_client: RefCell::default(),
             tell,
         }
     }
@@ -178,7 +181,7 @@ impl Network {
         });
         futures_util::future::join_all(closing).await;
         // A folder that cannot be removed holds nothing but sockets without an owner.
-        drop(self.folder.borrow_mut().take());
+        drop(self.sockets.borrow_mut().take());
     }
 
     async fn make(
@@ -187,35 +190,49 @@ impl Network {
         chain: &[Target],
         may_share: bool,
     ) -> Result<Link, String> {
-        let configuration = self.client.ask(target).await?;
+        let (configuration, usual) = join(self.client.ask(target), self.client.ask_defaults()).await;
+        let (configuration, usual) = (configuration?, usual?);
         let limits = self.limits(&configuration);
-        match self.make_own(&configuration, limits, chain).await {
-            Ok(link) => Ok(link),
-            Err(Failure::LeftToClient(why)) => {
-                if may_share {
-                    (self.tell)(&format!("{}: uses the system's ssh: {why}", target.host));
+        if !self.left_to_client.borrow().contains(target) {
+            match self.make_own((&configuration, &usual), limits, chain).await {
+                Ok(link) => return Ok(link),
+                Err(Failure::Unreachable(why) | Failure::Busy(why)) => return Err(why),
+                Err(Failure::LeftToClient(why)) => {
+                    (self.tell)(&format!("{}: uses the system's ssh: {why}", target.host))
                 }
-                if let Some(socket) = shared_connection(&configuration).filter(|_| may_share)
-                    && let Some(master) = Master::join(socket).await
-                {
-                    return Ok(Link::Client(Rc::new(master)));
-                }
-                let _turn = self.masters.acquire().await;
-                let number = self.master_count.replace(self.master_count.get() + 1);
-                let folder = self.folder()?;
-                let master = Master::start(&self.client, target, limits, &folder, number).await?;
-                Ok(Link::Client(Rc::new(master)))
             }
-            Err(Failure::Unreachable(why)) => Err(why),
-            Err(Failure::NeedsPassphrase(path)) => {
-                Err(format!("the key {} could not be unlocked", path.display()))
-            }
+            self.left_to_client.borrow_mut().insert(target.clone());
+        }
+        if let Some(socket) = shared_connection(&configuration).filter(|_| may_share)
+            && let Some(master) = Master::join(socket, &configuration).await
+        {
+            return Ok(Link::Client(Rc::new(master)));
+        }
+        let has_proxy = configuration
+            .value("proxyjump")
+            .or(configuration.value("proxycommand"))
+            .is_some();
+        let _turn = self.masters.acquire_many(1 + u32::from(has_proxy)).await;
+        let number = self.master_count.replace(self.master_count.get() + 1);
+        let (words, socket) = (
+            self.client.words(&[], target),
+            self.folder()?.join(number.to_string()),
+        );
+        match Master::start(
+            (&words, &configuration, limits),
+            socket,
+            (&self.questions, may_share),
+        )
+        .await
+        {
+            Ok(master) => Ok(Link::Client(Rc::new(master))),
+            Err(Failure::Unreachable(why) | Failure::Busy(why) | Failure::LeftToClient(why)) => Err(why),
         }
     }
 
     async fn make_own(
         self: &Rc<Self>,
-        configuration: &Configuration,
+        (configuration, usual): (&Configuration, &Configuration),
         limits: Limits,
         chain: &[Target],
     ) -> Result<Link, Failure> {
@@ -226,20 +243,12 @@ impl Network {
         if shared_connection(configuration).is_some() {
             return left("a shared connection to the host is already open (ControlPath)");
         }
-        let covered: Covered = match cover(configuration, self.client.home()) {
+        let covered: Covered = match cover(configuration, usual, self.client.home()) {
             Ok(covered) => covered,
             Err(wanted) => return left(&format!("its configuration needs {wanted}")),
         };
-        // Each passphrase is asked for once, while no limit runs; then the key is ready or of no use.
-        for _ in 0..=covered.identities.len() {
-            match establish(self, configuration, &covered, limits, chain).await {
-                Err(Failure::NeedsPassphrase(path)) => self.key_files.unlock(&path).await,
-                made => return Ok(Link::Own(Rc::new(made?))),
-            }
-        }
-        Err(Failure::Unreachable(
-            "the private keys for this host could not be unlocked".to_owned(),
-        ))
+        let connection = establish(self, configuration, &covered, limits, chain).await?;
+        Ok(Link::Own(Rc::new(connection)))
     }
 
     fn limits(&self, configuration: &Configuration) -> Limits {
@@ -261,22 +270,15 @@ impl Network {
         }
     }
 
-    /// The folder of sockets, which nobody else can look into.
     fn folder(&self) -> Result<std::path::PathBuf, String> {
-        let mut folder = self.folder.borrow_mut();
-        let folder = match &mut *folder {
-            Some(folder) => folder,
-            none => {
-                let mut builder = tempfile::Builder::new();
-                // The path of a socket has 107 bytes at most, and `ssh` puts 17 behind it for a while.
-                let made = match std::env::temp_dir().as_os_str().len() > LONGEST_FOLDER {
-                    true => builder.prefix("quorate-").tempdir_in("/tmp"),
-                    false => builder.prefix("quorate-").tempdir(),
-                };
-                none.insert(made.map_err(|error| format!("cannot create a temporary folder: {error}"))?)
-            }
+        let mut sockets = self.sockets.borrow_mut();
+        let sockets = match &mut *sockets {
+            Some(sockets) => sockets,
+            none => none.insert(
+                Sockets::new().map_err(|error| format!("cannot create a temporary folder: {error}"))?,
+            ),
         };
-        Ok(folder.path().to_path_buf())
+        Ok(sockets.folder.path().to_path_buf())
     }
 }
 

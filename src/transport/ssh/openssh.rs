@@ -1,107 +1,147 @@
 //! The system's OpenSSH, for what this process does not cover: one master a host, a channel a command.
 
+use std::borrow::Cow;
 use std::cell::Cell;
+use std::io;
+use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
-use std::pin::Pin;
-use std::process::Stdio;
+use std::pin::{Pin, pin};
+use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use openssh::{Error, Session};
-use openssh_mux_client::Error as MuxError;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
-use tokio::process::Command;
+use openssh_mux_client::{Connection, Error, EstablishedSession, NonZeroByteVec, Session, SessionStatus};
+use tempfile::TempDir;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::UnixListener;
+use tokio::net::unix::pipe::{Receiver, Sender, pipe};
+use tokio::process::{Child, Command};
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::client::{Client, Target, describe_missing};
+use super::client::describe_missing;
+use super::configuration::Configuration;
 use super::connection::Limits;
-use super::failure::Lost;
+use super::failure::{Failure, Lost, while_busy};
+use super::questions::{Dialogue, Questions, SOCKET_VARIABLE};
 use super::reply::Reply;
 use super::text::{new_mark, write_guarded};
 use crate::transport::capture::MarkedCapture;
 use crate::transport::input::Pieces;
-use crate::value::write_duration;
 
-/// How long a master without commands stays, in seconds, should nobody end it.
-const KEPT: &str = "600";
 /// How long the output may be silent once the command has ended.
 const DRAIN_TIME: Duration = Duration::from_millis(500);
 /// How long the output may go on after the command in all.
 const LONGEST_DRAIN: Duration = Duration::from_secs(5);
 /// How long an answer of the master on this machine may take.
 const MASTER_TIME: Duration = Duration::from_secs(2);
-/// How much longer than the limit `ssh` is waited for, so that it can say itself what is wrong.
-const GRACE: Duration = Duration::from_secs(1);
+/// The order of login methods where the configuration names none.
+const METHODS: [&str; 3] = ["gssapi-with-mic", "hostbased", "publickey"];
+
+/// Asked more gently, a master stays for as long as a command that was given up holds its channel.
+const END_MASTER: &str =
+    "for socket do ssh -F none -O exit -S \"$socket\" master; done </dev/null >/dev/null 2>&1";
+
+/// The folder of the masters' sockets, which nobody else can look into.
+pub(super) struct Sockets {
+    pub folder: TempDir,
+    /// Ends the masters that are left when its input closes, so also if this process is killed.
+    _janitor: Child,
+}
+
+impl Sockets {
+    pub fn new() -> io::Result<Sockets> {
+        // The path of a socket has 103 bytes at most, and `ssh` puts 17 behind it for a while.
+        let parent = Some(std::env::temp_dir()).filter(|it| it.as_os_str().len() <= 60);
+        let folder = tempfile::Builder::new()
+            .prefix("quorate-")
+            .tempdir_in(parent.unwrap_or("/tmp".into()))?;
+        let script = format!("read -r _; folder=$1; set -- \"$1\"/*[0-9]; {END_MASTER}; rm -rf \"$folder\"");
+        let mut janitor = Command::new("sh");
+        janitor
+            .args(["-c", &script, "sh"])
+            .arg(folder.path())
+            .process_group(0);
+        let _janitor = janitor
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn()?;
+        Ok(Sockets { folder, _janitor })
+    }
+}
 
 /// A connection that a master of `ssh` keeps open.
 pub(super) struct Master {
     socket: PathBuf,
     pub is_own: bool,
+    forwards_agent: bool,
 }
 
 impl Master {
-    /// Uses a shared connection that the user has opened.
-    pub async fn join(socket: PathBuf) -> Option<Master> {
-        let master = Master {
+    fn new(socket: PathBuf, configuration: &Configuration, is_own: bool) -> Master {
+        Master {
             socket,
-            is_own: false,
-        };
-        master.is_open().await.then_some(master)
+            is_own,
+            // The value may also be the path of an agent.
+            forwards_agent: configuration.value("forwardagent").is_some_and(|it| it != "no"),
+        }
     }
 
-    /// Starts a master of one's own, whose socket and messages lie in `folder` as `number`.
-    ///
-    /// # Errors
-    ///
-    /// What `ssh` says.
+    /// Uses a shared connection that the user has opened.
+    pub async fn join(socket: PathBuf, configuration: &Configuration) -> Option<Master> {
+        let master = Master::new(socket, configuration, false);
+        master.connect().await.map(|_| master)
+    }
+
+    /// Starts a master of one's own. `words` name the host to `ssh`. `may_ask`: the operator may get a new question.
     pub async fn start(
-        client: &Client,
-        target: &Target,
-        limits: Limits,
-        folder: &Path,
-        number: usize,
-    ) -> Result<Master, String> {
-        let socket = folder.join(format!("{number}"));
-        let messages = folder.join(format!("{number}.log"));
-        let log = std::fs::File::create(&messages).map_err(|error| error.to_string())?;
-        let options = [
-            format!("ControlPath={}", socket.display()),
-            format!("ControlPersist={KEPT}"),
-            "ControlMaster=yes".to_owned(),
-            "BatchMode=yes".to_owned(),
-            format!("ConnectTimeout={}", limits.connect.as_secs().max(1)),
-            format!("ServerAliveInterval={}", limits.alive_interval.as_secs().max(1)),
-            format!("ServerAliveCountMax={}", limits.alive_count),
-            // A port that is taken must not cost the host.
-            "ClearAllForwardings=yes".to_owned(),
-            "RequestTTY=no".to_owned(),
-        ];
-        // Clients before 8.7 have no options for these flags.
-        let mut before = vec!["-f", "-N"];
-        for option in &options {
-            before.extend(["-o", option]);
+        (words, configuration, limits): (&[String], &Configuration, Limits),
+        socket: PathBuf,
+        (questions, may_ask): (&Questions, bool),
+    ) -> Result<Master, Failure> {
+        let unreachable = |error: io::Error| Failure::Unreachable(describe_missing(&error));
+        let (asking, log) = (socket.with_extension("ask"), socket.with_extension("log"));
+        let listener = UnixListener::bind(&asking).map_err(unreachable)?;
+        // Ctrl-C must not end a proxy in mid-step. Clients before 8.7 have no options for `-f` and `-N`.
+        let mut ssh = Command::new("sh");
+        ssh.args(["-c", "trap '' INT; exec ssh -f -N \"$@\"", "sh"]);
+        for option in master_options(configuration, limits, &socket) {
+            ssh.args(["-o", &option]);
         }
-        let mut child = Command::new("ssh")
-            .args(client.words(&before, target))
+        if questions.is_attended() {
+            ssh.env("SSH_ASKPASS", std::env::current_exe().map_err(unreachable)?);
+            ssh.env("SSH_ASKPASS_REQUIRE", "force")
+                .env(SOCKET_VARIABLE, &asking);
+        } else {
+            ssh.args(["-o", "BatchMode=yes"]);
+            // Then `ssh` says which key it does not know.
+            if configuration.value("stricthostkeychecking") == Some("ask") {
+                ssh.args(["-o", "StrictHostKeyChecking=yes"]);
+            }
+        }
+        ssh.args(words)
             .stdin(Stdio::null())
             .stdout(Stdio::null())
-            .stderr(Stdio::from(log))
-            .kill_on_drop(true)
-            .spawn()
-            .map_err(|error| describe_missing(&error))?;
-        // It goes into the background once somebody has logged in.
-        let ended = timeout(limits.connect + GRACE, child.wait()).await;
-        let said = std::fs::read_to_string(&messages).unwrap_or_default();
-        match ended {
-            Ok(Ok(status)) if status.success() => Ok(Master { socket, is_own: true }),
-            Ok(Ok(_)) => Err(describe_messages(&said)),
-            Ok(Err(error)) => Err(error.to_string()),
-            Err(_) => Err(format!(
-                "`ssh` did not connect within {}",
-                write_duration(limits.connect)
-            )),
-        }
+            .kill_on_drop(true);
+        let mut dialogue = questions.begin(may_ask);
+        let attempt = async || {
+            let began = Instant::now();
+            let ended = log_in(&mut ssh, &log, &listener, &mut dialogue).await;
+            if ended.map_err(unreachable)?.success() {
+                return Ok(());
+            }
+            let said = std::fs::read_to_string(&log).unwrap_or_default();
+            // While the operator types for a jump host, the time for the host behind it runs out.
+            let is_late = std::mem::take(&mut dialogue.has_waited) && began.elapsed() >= limits.connect;
+            if is_late || is_turned_away(&said) {
+                return Err(Failure::Busy(describe_messages(&said)));
+            }
+            Err(Failure::Unreachable(describe_messages(&said)))
+        };
+        while_busy(limits.connect, attempt).await?;
+        dialogue.settle();
+        Ok(Master::new(socket, configuration, true))
     }
 
     /// Connects the terminal to a shell on the host.
@@ -112,29 +152,24 @@ impl Master {
         ssh.arg("master").status().await.map(drop)
     }
 
-    /// Whether the master answers.
-    pub async fn is_open(&self) -> bool {
-        let session = self.session();
-        matches!(timeout(MASTER_TIME, session.check()).await, Ok(Ok(())))
+    /// `None` if the master does not answer.
+    async fn connect(&self) -> Option<Connection> {
+        timeout(MASTER_TIME, Connection::connect(&self.socket))
+            .await
+            .ok()?
+            .ok()
     }
 
     /// Ends the master with all that still goes over it, unless it is the user's.
     pub async fn close(&self) {
-        if !self.is_own {
-            return;
+        if self.is_own {
+            let mut ending = Command::new("sh");
+            ending
+                .args(["-c", END_MASTER, "sh"])
+                .arg(&self.socket)
+                .kill_on_drop(true);
+            let _ = timeout(MASTER_TIME, ending.status()).await;
         }
-        // Asked more gently, it stays for as long as a command that was given up holds its channel.
-        let ended = Command::new("ssh")
-            .args(["-F", "none", "-O", "exit", "-o"])
-            .arg(format!("ControlPath={}", self.socket.display()))
-            .arg("master")
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .kill_on_drop(true)
-            .status();
-        // One that does not answer goes by itself after a while.
-        let _ = timeout(MASTER_TIME, ended).await;
     }
 
     /// Carries out what is sent, at most for `limit`; `reply` waits for what comes back.
@@ -149,27 +184,16 @@ impl Master {
         input: Option<Pieces>,
         limit: Duration,
     ) -> Result<Reply, Lost> {
-        if !self.is_open().await {
+        let Some(master) = self.connect().await else {
             return Err(Lost::Stale("the `ssh` master process has exited".to_owned()));
-        }
-        let deadline = Instant::now() + limit;
-        let session = self.session();
-        let end = new_mark();
-        let mut command = session.raw_command(write_guarded(sent, &end));
-        command
-            .stdin(openssh::Stdio::piped())
-            .stdout(openssh::Stdio::piped())
-            .stderr(openssh::Stdio::piped());
-        let mut child = match timeout_at(deadline, command.spawn()).await {
-            Ok(Ok(child)) => child,
-            Ok(Err(error)) => return Err(judge_refusal(error)),
-            Err(_) => return Err(Lost::Late),
         };
+        let (deadline, end) = (Instant::now() + limit, new_mark());
+        let opened = timeout_at(deadline, self.open_session(master, write_guarded(sent, &end))).await;
+        let (session, mut stdin, [output, errors]) = opened.map_err(|_| Lost::Late)??;
         reply.output.expect_end(&end);
-        let (stdin, output, errors) = (child.stdin().take(), child.stdout().take(), child.stderr().take());
         let progress = Progress::default();
         let feeding = async {
-            if let (Some(mut stdin), Some(mut input)) = (stdin, input) {
+            if let Some(mut input) = input {
                 while let Some(piece) = input.next().await {
                     // A command that reads nothing is no fault.
                     if stdin.write_all(&piece).await.is_err() {
@@ -177,6 +201,7 @@ impl Master {
                     }
                 }
             }
+            drop(stdin);
             std::future::pending::<()>().await;
         };
         let reading = async {
@@ -188,13 +213,13 @@ impl Master {
         // The master drops what it has not yet handed over as soon as somebody has asked it for the
         // status: so the streams come first.
         let ended = timeout_at(deadline, async {
-            let (reading, feeding) = (std::pin::pin!(reading), std::pin::pin!(feeding));
-            let reading = std::pin::pin!(progress.read(reading));
+            let (reading, feeding) = (pin!(reading), pin!(feeding));
+            let reading = pin!(progress.read(reading));
             let is_complete = match select(reading, feeding).await {
                 Either::Left((is_complete, _)) => is_complete,
                 Either::Right(((), _)) => false,
             };
-            (is_complete, child.wait().await)
+            (is_complete, session.wait().await.ok())
         });
         let ended = ended.await;
         reply.output.finish();
@@ -202,39 +227,107 @@ impl Master {
             reply.is_complete = is_complete;
             ended
         });
-        reply.status = Some(match ended {
-            Err(_) => return Err(Lost::Late),
-            Ok(Ok(status)) => status.code().unwrap_or(255),
-            // The crate takes this status for a word of its own.
-            Ok(Err(Error::Remote(_))) => 127,
-            Ok(Err(Error::RemoteProcessTerminated)) => {
-                return Err(Lost::Unknown(
-                    "the connection ended before the command's exit status arrived".to_owned(),
-                ));
-            }
-            Ok(Err(Error::Disconnected)) => {
-                return Err(Lost::Unknown("the connection was closed".to_owned()));
-            }
-            Ok(Err(error)) => return Err(Lost::Unknown(describe_error(&error))),
-        });
+        let Some(SessionStatus::Exited {
+            exit_value: Some(status),
+        }) = ended.map_err(|_| Lost::Late)?
+        else {
+            return Err(Lost::Unknown(
+                "the connection ended before the command's exit status arrived".to_owned(),
+            ));
+        };
+        reply.status = Some(i32::try_from(status).unwrap_or(255));
         Ok(reply)
     }
 
-    fn session(&self) -> Session {
-        Session::resume_mux(self.socket.clone().into_boxed_path(), None)
+    /// Starts a command, and returns the pipes to its input, its output and its errors.
+    async fn open_session(
+        &self,
+        master: Connection,
+        command: String,
+    ) -> Result<(EstablishedSession, Sender, [Receiver; 2]), Lost> {
+        let Some(command) = NonZeroByteVec::new(command.into_bytes()) else {
+            return Err(Lost::NotRun("the command contains a NUL byte".to_owned()));
+        };
+        let pipes = || {
+            let ((stdin, first), (second, output), (third, errors)) = (pipe()?, pipe()?, pipe()?);
+            let ends = [
+                first.into_blocking_fd()?,
+                second.into_blocking_fd()?,
+                third.into_blocking_fd()?,
+            ];
+            io::Result::Ok((stdin, [output, errors], ends))
+        };
+        let (stdin, streams, ends) = pipes().map_err(|error| Lost::NotRun(error.to_string()))?;
+        let session = Session::builder()
+            .cmd(Cow::Owned(command))
+            .agent(self.forwards_agent)
+            .build();
+        match master
+            .open_new_session(&session, &ends.each_ref().map(AsRawFd::as_raw_fd))
+            .await
+        {
+            Ok(session) => Ok((session, stdin, streams)),
+            // The master says no before it sends anything.
+            Err(refusal @ (Error::RequestFailure(_) | Error::PermissionDenied(_))) => Err(Lost::NotRun(
+                format!("the host refused to open a session: {refusal}"),
+            )),
+            Err(error) => Err(Lost::Unknown(error.to_string())),
+        }
     }
 }
 
-/// What a session that did not come about means for the command.
-fn judge_refusal(error: Error) -> Lost {
-    match &error {
-        Error::InvalidCommand => Lost::NotRun("the command contains a NUL byte".to_owned()),
-        // The master says no before it sends anything.
-        Error::SshMux(refusal @ (MuxError::RequestFailure(_) | MuxError::PermissionDenied(_))) => {
-            Lost::NotRun(format!("the host refused to open a session: {refusal}"))
-        }
-        _ => Lost::Unknown(describe_error(&error)),
+fn master_options(configuration: &Configuration, limits: Limits, socket: &Path) -> Vec<String> {
+    // A run logs in again after each change, and nobody can type a password each time.
+    let mut methods = configuration.list("preferredauthentications");
+    methods.retain(|it| METHODS.contains(it));
+    if methods.is_empty() {
+        methods.extend(METHODS);
     }
+    vec![
+        format!("ControlPath={}", socket.display()),
+        // Otherwise `ssh` discards the messages of a proxy.
+        "ControlPersist=no".to_owned(),
+        "ControlMaster=yes".to_owned(),
+        format!("PreferredAuthentications={}", methods.join(",")),
+        format!("ConnectTimeout={}", limits.connect.as_secs().max(1)),
+        format!("ServerAliveInterval={}", limits.alive_interval.as_secs().max(1)),
+        format!("ServerAliveCountMax={}", limits.alive_count),
+        // A port that is taken must not cost the host.
+        "ClearAllForwardings=yes".to_owned(),
+        "RequestTTY=no".to_owned(),
+        // Newer clients name a connection that was closed before its greeting only at this level.
+        "LogLevel=VERBOSE".to_owned(),
+    ]
+}
+
+/// Runs `ssh` until it has logged in and gone into the background, or has given up. It keeps the time limits itself.
+async fn log_in(
+    ssh: &mut Command,
+    log: &Path,
+    listener: &UnixListener,
+    dialogue: &mut Dialogue<'_>,
+) -> io::Result<ExitStatus> {
+    let mut child = ssh.stderr(std::fs::File::create(log)?).spawn()?;
+    loop {
+        let asked = match select(pin!(child.wait()), pin!(listener.accept())).await {
+            Either::Left((ended, _)) => return ended,
+            Either::Right((asked, _)) => asked?.0,
+        };
+        // `ssh` may have given up meanwhile.
+        let _ = dialogue.serve(asked).await;
+    }
+}
+
+/// Whether `ssh` has reported nothing but a connection that was closed before the server's greeting. The words are those
+/// of `kex.c` and `packet.c` in OpenSSH; a jump host's client writes to the same log.
+fn is_turned_away(said: &str) -> bool {
+    let is_before_greeting = |line: &str| line.contains("_exchange_identification: ");
+    let is_closed = |line: &str| {
+        ["Connection closed by ", "Connection reset by "]
+            .iter()
+            .any(|it| line.starts_with(it))
+    };
+    said.lines().any(is_before_greeting) && said.lines().all(|it| is_before_greeting(it) || is_closed(it))
 }
 
 /// How far the streams of a command have come.
@@ -250,7 +343,7 @@ impl Progress {
     /// Reads until both streams have ended, or the command has and they are silent: what it left
     /// running in the background is nobody's business. Whether they were read to their ends.
     async fn read(&self, mut reading: Pin<&mut impl Future<Output = ()>>) -> bool {
-        if let Either::Left(_) = select(reading.as_mut(), std::pin::pin!(self.end.notified())).await {
+        if let Either::Left(_) = select(reading.as_mut(), pin!(self.end.notified())).await {
             return true;
         }
         let last = Instant::now() + LONGEST_DRAIN;
@@ -267,8 +360,7 @@ impl Progress {
 }
 
 /// Reads a stream to its end.
-async fn read_all(stream: Option<impl AsyncRead + Unpin>, capture: &mut MarkedCapture, progress: &Progress) {
-    let Some(mut stream) = stream else { return };
+async fn read_all(mut stream: Receiver, capture: &mut MarkedCapture, progress: &Progress) {
     let mut buffer = vec![0; 32 << 10];
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         capture.push(&buffer[..count]);
@@ -277,17 +369,6 @@ async fn read_all(stream: Option<impl AsyncRead + Unpin>, capture: &mut MarkedCa
             progress.end.notify_one();
         }
     }
-}
-
-/// An error with its causes.
-fn describe_error(error: &Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(error);
-    while let Some(inner) = cause {
-        text.push_str(&format!(": {inner}"));
-        cause = inner.source();
-    }
-    text
 }
 
 /// What `ssh` wrote before it gave up: its last lines say it.

@@ -4,12 +4,11 @@ use std::sync::Arc;
 
 use super::failure::Lost;
 use super::text::MARK_BEGINS;
-use crate::inventory::NodeName;
 use crate::messages;
 use crate::shell::WARNING_MARK;
 use crate::transport::capture::MarkedCapture;
 use crate::transport::tee::TeedStream;
-use crate::transport::{Outcome, Tee};
+use crate::transport::{Outcome, Purpose, Request, Tee};
 
 /// A command's streams and status as they came.
 pub(super) struct Reply {
@@ -29,14 +28,14 @@ const LONGEST_LINE: usize = 200;
 
 impl Reply {
     /// Waits for the mark on both streams.
-    pub fn new(mark: &str, tee: &Arc<Tee>, node: Option<&NodeName>) -> Reply {
+    pub fn new(mark: &str, tee: &Arc<Tee>, request: &Request) -> Reply {
         Reply {
-            output: MarkedCapture::new(mark, TeedStream::new(tee, node)),
-            errors: MarkedCapture::new(mark, TeedStream::new(tee, node)),
+            output: MarkedCapture::new(mark, TeedStream::of(tee, request)),
+            errors: MarkedCapture::new(mark, TeedStream::of(tee, request)),
             status: None,
             is_complete: false,
             remark: String::new(),
-            may_kill: true,
+            may_kill: request.purpose != Purpose::Act,
         }
     }
 

@@ -1,0 +1,16 @@
+//! Starts threads, and never detaches one: glibc may crash if a thread ends while it is being detached.
+
+use std::sync::{Mutex, PoisonError};
+use std::thread::JoinHandle;
+
+static STARTED: Mutex<Vec<JoinHandle<()>>> = Mutex::new(Vec::new());
+
+/// Starts work that nobody waits for, and joins the threads that have ended.
+pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
+    let mut started = STARTED.lock().unwrap_or_else(PoisonError::into_inner);
+    for ended in started.extract_if(.., |it| it.is_finished()) {
+        // A panic has printed its message.
+        let _ = ended.join();
+    }
+    started.push(std::thread::spawn(work));
+}
