@@ -113,6 +113,14 @@ impl HostState {
         ))
     }
 
+    /// The command that reads only what runs and listens. That takes half the time.
+    pub fn brief_command() -> CommandLine {
+        CommandLine::from_quoted(format!(
+            ": look at what runs\nonly_what_runs=yes; set --\n{}{}",
+            *UNITS_PROGRAM, *HOST_PROGRAM
+        ))
+    }
+
     /// The command that reads only these units.
     pub fn command_for(units: &[&str]) -> CommandLine {
         let names: String = units.iter().map(|it| format!(" {}", quote(it))).collect();

@@ -42,6 +42,11 @@ else
     done
 fi
 
+if [ -n "${only_what_runs-}" ]; then
+    echo end
+    exit
+fi
+
 # After its type, a mount has the evidence of who made it: the host's configuration, or one of Pacemaker's resources.
 # What binds a folder to itself shows the same files as no mount does.
 {

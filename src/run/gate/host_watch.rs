@@ -295,15 +295,28 @@ impl HostWatch<'_, '_> {
 
     pub async fn send_probe(&self, context: &ExecutionContext, call: &CommandCall, act: &Act) -> StepOutcome {
         let working = self.working_services(context).await;
-        let before = self.read_first(&context.further("before the command")).await;
+        let look = async |name| match self.0.plan.inventory.is_simulated {
+            true => None,
+            false => read(
+                &read_host(self.0, &context.further(name), HostState::brief_command())
+                    .await
+                    .0,
+            )
+            .ok(),
+        };
+        let before = look("before the command").await;
         let outcome = self.0.send_command(context, call, act).await;
-        let mut names = BTreeSet::new();
-        if let Some(mut before) = before.filter(|_| act.has_reply.get()) {
-            names = self
-                .find_disturbed(context, &mut before)
-                .await
-                .unwrap_or_default();
+        let mut names = self
+            .state()
+            .interrupted
+            .remove(self.0.current_node(context)?)
+            .unwrap_or_default();
+        if let Some(before) = before.filter(|_| act.has_reply.get())
+            && let Some(now) = look("what it has changed").await
+        {
+            names = now.disturbed_since(&before);
         }
+        names.retain(|it| !self.0.plan.inventory.installation.ignores(it));
         self.after_probe(context, Vec::from_iter(names), &working)
             .await
             .and(outcome)
