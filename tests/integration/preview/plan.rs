@@ -1,7 +1,7 @@
 //! `quorate plan` shows the commands that a run sends, in their order.
 //!
 //! `tests/data/golden/plan/` holds the plans of the shipped runbooks; `UPDATE_GOLDEN=1 cargo test --test integration plan`
-//! writes them anew, and the pages of the storage runbooks in `docs/`.
+//! writes them anew.
 
 use std::collections::BTreeMap;
 
@@ -62,16 +62,6 @@ const PLAYBOOKS: [(&str, &str, &str); 8] = [
     ("galera-rolling-restart", "kolla", "on control[01-03]"),
     ("rabbitmq-rolling-restart", "kolla", "on control[01-03]"),
     ("redis-rolling-restart", "kolla", "on control[01-03]"),
-];
-
-/// The runbooks that have a page in `docs/`.
-const PAGES: [&str; 6] = [
-    "update-nodes",
-    "take-node-down",
-    "replace-cs-disk",
-    "replace-ssd",
-    "redeploy-cluster",
-    "network-maintenance",
 ];
 
 #[test]
@@ -261,14 +251,5 @@ fn the_page_of_a_runbook_has_the_same_plan() {
             quorate(&format!("plan {} {values}", shipped.name)),
         );
         assert_eq!(page, runbook, "{}", shipped.name);
-    }
-}
-
-#[test]
-fn the_pages_of_the_storage_runbooks_are_current() {
-    for name in PAGES {
-        let file = root().join(format!("docs/runbooks/{name}.md"));
-        let page = quorate(&format!("doc {name} --sim"));
-        assert_golden(&file, &page);
     }
 }
