@@ -175,13 +175,14 @@ impl Network {
     pub async fn close(&self) {
         let slots: Vec<Slot> = self.slots.borrow_mut().drain().map(|(_, slot)| slot).collect();
         let closing = slots.iter().map(|slot| async move {
-            if let Slot::Open(link) = slot {
-                link.close().await;
+            if let Slot::Open(Link::Own(connection)) = slot {
+                connection.close().await;
             }
         });
         futures_util::future::join_all(closing).await;
-        // A folder that cannot be removed holds nothing but sockets without an owner.
-        drop(self.sockets.borrow_mut().take());
+        if let Some(sockets) = self.sockets.take() {
+            sockets.close().await;
+        }
     }
 
     async fn make(
@@ -278,7 +279,7 @@ impl Network {
                 Sockets::new().map_err(|error| format!("cannot create a temporary folder: {error}"))?,
             ),
         };
-        Ok(sockets.folder.path().to_path_buf())
+        Ok(sockets.folder.clone())
     }
 }
 

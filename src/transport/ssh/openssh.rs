@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::io;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::pin::{Pin, pin};
 use std::process::{ExitStatus, Stdio};
@@ -11,7 +12,6 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use openssh_mux_client::{Connection, Error, EstablishedSession, NonZeroByteVec, Session, SessionStatus};
-use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixListener;
 use tokio::net::unix::pipe::{Receiver, Sender, pipe};
@@ -40,13 +40,13 @@ const METHODS: [&str; 3] = ["gssapi-with-mic", "hostbased", "publickey"];
 
 /// Asked more gently, a master stays for as long as a command that was given up holds its channel.
 const END_MASTER: &str =
-    "for socket do ssh -F none -O exit -S \"$socket\" master; done </dev/null >/dev/null 2>&1";
+    "for socket do ssh -F none -O exit -S \"$socket\" master & done >/dev/null 2>&1; wait";
 
 /// The folder of the masters' sockets, which nobody else can look into.
 pub(super) struct Sockets {
-    pub folder: TempDir,
-    /// Ends the masters that are left when its input closes, so also if this process is killed.
-    _janitor: Child,
+    pub folder: PathBuf,
+    /// When its input closes, it ends the masters and then removes the folder. So it also does if this process is killed.
+    janitor: Child,
 }
 
 impl Sockets {
@@ -55,6 +55,7 @@ impl Sockets {
         let parent = Some(std::env::temp_dir()).filter(|it| it.as_os_str().len() <= 60);
         let folder = tempfile::Builder::new()
             .prefix("quorate-")
+            .permissions(PermissionsExt::from_mode(0o700))
             .tempdir_in(parent.unwrap_or("/tmp".into()))?;
         let script = format!("read -r _; folder=$1; set -- \"$1\"/*[0-9]; {END_MASTER}; rm -rf \"$folder\"");
         let mut janitor = Command::new("sh");
@@ -62,12 +63,21 @@ impl Sockets {
             .args(["-c", &script, "sh"])
             .arg(folder.path())
             .process_group(0);
-        let _janitor = janitor
+        let janitor = janitor
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()?;
-        Ok(Sockets { folder, _janitor })
+        Ok(Sockets {
+            folder: folder.keep(),
+            janitor,
+        })
+    }
+
+    /// Ends all masters. If that takes long, it goes on in the background.
+    pub async fn close(mut self) {
+        // This closes its input first.
+        let _ = timeout(MASTER_TIME, self.janitor.wait()).await;
     }
 }
 
