@@ -113,6 +113,7 @@ fn time_run(
         question_listener: None,
         notifier: None,
         listener: None,
+        long_output: None,
         output_folder: None,
         journaled: kept.clone(),
         may_pass_over: false,

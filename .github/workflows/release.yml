@@ -12,7 +12,7 @@ jobs:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
     # The package needs at least the C library that it was built with, so this is the oldest Debian that it serves.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v7
       - name: Compare the tag with the version
@@ -28,8 +28,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: |
-          rustup toolchain install 1.95 --profile minimal
-          cargo +1.95 build --release --locked
+          rustup toolchain install 1.100 --profile minimal
+          cargo +1.100 build --release --locked
           target/release/quorate run network-maintenance --sim --yes
           cp target/release/quorate "quorate-$(uname -m)-macos"
       - uses: actions/upload-artifact@v7

@@ -49,10 +49,9 @@ pub fn run(words: &[String]) {
     let commands: usize = commands.parse().expect("a number");
     let port: u16 = port.parse().expect("a port");
     let key = Arc::new(load_secret_key(key, None).expect("a key without a passphrase"));
-    let config = Arc::new(Config {
-        nodelay: true,
-        ..Config::default()
-    });
+    let mut config = Config::default();
+    config.nodelay = true;
+    let config = Arc::new(config);
     let work = async {
         let reach = |host| connect(host, port, Arc::clone(&key), Arc::clone(&config));
         let mut open = Vec::new();

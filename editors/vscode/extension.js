@@ -8,7 +8,7 @@ let client;
 let ready;
 
 exports.activate = ({ subscriptions }) => {
-  const outputChannel = window.createOutputChannel('quorate');
+  const outputChannel = window.createOutputChannel('quorate', { log: true });
   const files = workspace.createFileSystemWatcher('**/*.{toml,runbook}');
   const options = {
     documentSelector: [{ language: 'quorate' }],

@@ -103,7 +103,7 @@ impl Context<'_> {
             Err(Stop::Fail(error)) => Value::unknown(error.to_string()),
             Err(Stop::Need(_)) => Value::unknown("the `simulate` block of this command waits for an answer"),
         };
-        let lasting = Some(&value).filter(|_| !self.measured.has_changed.get());
+        let lasting = (!self.measured.has_changed.get()).then_some(&value);
         self.measured.end_fact(key, "", &[], lasting);
         value
     }

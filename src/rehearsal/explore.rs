@@ -72,7 +72,7 @@ fn search_all(
     coverage: &mut Coverage,
 ) -> Vec<Attempt> {
     let all = Focus::of_all(parts);
-    let focus = Some(&all).filter(|_| !parts.is_empty());
+    let focus = (!parts.is_empty()).then_some(&all);
     coverage.faulted_hosts = focus.map(Focus::hosts);
     let found = focus.and_then(|_| search_parts(scene, baseline, parts, tally, coverage));
     if found.is_some() && tally.effort.time.is_none() {

@@ -136,7 +136,7 @@ impl ShellLine {
                 (Some(name), Some(_)) => {
                     let variable = format!("${}", name.as_str());
                     let is_each = found[3].trim_matches('"') == variable && !found[4].contains(&variable);
-                    (Some(&found[2]).filter(|_| is_each)?, &found[4])
+                    (is_each.then_some(&found[2])?, &found[4])
                 }
                 (None, _) => (&found[3], &text[found.get(4)?.start()..]),
                 (Some(_), None) => return None,

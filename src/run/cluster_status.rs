@@ -63,8 +63,6 @@ pub struct RoleStatus {
     pub exhausted: Option<String>,
 }
 
-impl ClusterStatus {}
-
 pub(crate) async fn status_in(
     plan: &Plan,
     io: Io<'_>,
@@ -236,7 +234,7 @@ fn look_at_role(
         ..Departure::default()
     };
     // One of two members may be the leader, which its guards keep up.
-    let mut exhausted = Some("none is up".to_owned()).filter(|_| counted.blind.is_none());
+    let mut exhausted = counted.blind.is_none().then(|| "none is up".to_owned());
     for node in counted.members.difference(&counted.down).iter().take(2) {
         if exhausted.is_some() {
             exhausted = gate.obstacle(node, &departure, || Ok(None))?.map(|it| it.summary);

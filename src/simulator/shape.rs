@@ -351,7 +351,7 @@ impl Shape {
                 system: inventory
                     .system
                     .clone()
-                    .or(Some(systems.join("+")).filter(|_| systems.len() > 1)),
+                    .or((systems.len() > 1).then(|| systems.join("+"))),
                 ..ClusterShape::default()
             },
             nodes: inventory

@@ -59,7 +59,7 @@ fn lengthen_way(server: u16) -> (u16, Arc<AtomicUsize>) {
                 asked.fetch_or(1, Ordering::SeqCst);
             });
             pass_on(far, near, move || {
-                let _ = answered.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |turns| {
+                let _ = answered.try_update(Ordering::SeqCst, Ordering::SeqCst, |turns| {
                     Some(turns + turns % 2)
                 });
             });

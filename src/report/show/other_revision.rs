@@ -13,7 +13,7 @@ pub(crate) fn describe_other_revision(account: &Account) -> String {
     let ledger = Ledger::of(&Replay::of(account).events());
     let (remaining, finished) = split_hosts(&ledger);
     // The journal knows only the blocks that the run has reached, so a list of the remaining hosts could lack some.
-    let left_out = Some(&finished).filter(|_| !remaining.is_empty() && !finished.is_empty());
+    let left_out = (!remaining.is_empty() && !finished.is_empty()).then_some(&finished);
     let mut text = format!(
         "error: run {run} was started by quorate {version}, whose steps this version cannot replay; no host was contacted\n"
     );

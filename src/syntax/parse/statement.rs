@@ -310,7 +310,7 @@ impl<'a> Reader<'a> {
                 Rule::by_budgets => mode = Some(Spanned::new(Mode::By(AS_BUDGETS_ALLOW.to_owned()), span)),
                 Rule::option_or_none => or_none = true,
                 Rule::option_as => {
-                    let user = part.into_inner().last().map(|it| it.as_str().to_owned());
+                    let user = part.into_inner().next_back().map(|it| it.as_str().to_owned());
                     options.push(Spanned::new(OnOption::As(user.unwrap_or_default()), span));
                 }
                 Rule::option_at_most => options.push(Spanned::new(OnOption::AtMost(self.only(part)), span)),

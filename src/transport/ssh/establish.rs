@@ -120,15 +120,17 @@ impl Making<'_> {
     }
 
     fn config(&self) -> Config {
-        let mut preferred = self.covered.preferred.clone();
-        preferred.key.to_mut().sort_by_key(|it| !self.known.has_kind(it));
-        Config {
-            preferred,
-            keepalive_interval: Some(self.limits.alive_interval),
-            keepalive_max: self.limits.alive_count,
-            nodelay: true,
-            ..Config::default()
-        }
+        let mut config = Config::default();
+        config.preferred = self.covered.preferred.clone();
+        config
+            .preferred
+            .key
+            .to_mut()
+            .sort_by_key(|it| !self.known.has_kind(it));
+        config.keepalive_interval = Some(self.limits.alive_interval);
+        config.keepalive_max = self.limits.alive_count;
+        config.nodelay = true;
+        config
     }
 
     /// Connects, and checks the host's key.
