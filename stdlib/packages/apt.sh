@@ -111,13 +111,29 @@ apt_install() {
   [ -z "$automatic" ] || apt-mark auto $automatic || fail "apt-mark cannot restore the automatically installed status of the packages"
   [ "$status" = 0 ] || give_up "apt-get failed with status $status"
 }
+# A mirror drops old versions, but the host may still have the file. Sets $file to that of NAME=VERSION, if any.
+apt_find_cached() {
+  name=${1%%=*} version=$(echo "${1#*=}" | sed "s/:/%3a/") || exit 1
+  case $name in *:*) stem=${name%:*}_${version}_${name#*:} ;; *) stem="${name}_${version}_*" ;; esac
+  file=$(find "$archives" -maxdepth 1 -name "$stem.deb" 2>/dev/null | sed -n 1p)
+}
+# Sets $irreversible to the packages in $versions whose installed version could not be installed again.
+apt_find_irreversible() {
+  replaced=$(echo "$versions" | awk "NF && \$2 != \"-\" { print \$1 \"=\" \$2 }") || exit 1
+  [ -n "$replaced" ] || return 0
+  names=$(for item in $replaced; do echo "${item%%=*}"; done)
+  apt-cache -c "$work/apt.conf" madison $names >"$said" || fail "apt cannot list the versions in its repositories"
+  available=$(awk "/ Packages\$/ { printf \" %s=%s \", \$1, \$3 }" "$said") || exit 1
+  for item in $replaced; do
+    case $available in *" $item "*) continue ;; esac
+    apt_find_cached "$item"
+    [ -n "$file" ] || irreversible="$irreversible $name"
+  done
+}
 apt_plan_downgrade() {
   items="" names=""
   for item in $wanted; do
-    name=${item%%=*} version=$(echo "${item#*=}" | sed "s/:/%3a/") || exit 1
-    # A mirror drops old versions, but the host may still have the file.
-    case $name in *:*) stem=${name%:*}_${version}_${name#*:} ;; *) stem="${name}_${version}_*" ;; esac
-    file=$(find "$archives" -maxdepth 1 -name "$stem.deb" 2>/dev/null | sed -n 1p)
+    apt_find_cached "$item"
     items="$items ${file:-$item}" names="$names $name"
   done
   apt_get -s --allow-downgrades install $items || { search "^E: " && echo "$found" >"$said"; give_up "apt"; }

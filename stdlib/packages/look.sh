@@ -1,6 +1,6 @@
 # Prints a line for each update that would not be installed: `held` on purpose, `kept` back by the manager, or `insecure`
-# if that is a security update. Then what the manager has said as a `warning`, a line for each `update`, and
-# last a `brief` list. The `version` lines come first.
+# if that is a security update. Then a `warning` for what the manager has said, and for what cannot be rolled back,
+# a line for each `update`, and last a `brief` list. The `version` lines come first.
 task=look
 set +f
 await_earlier "$patience"
@@ -55,7 +55,10 @@ for name in $left_out; do
 done
 [ ! -s "$work/warnings" ] || awk "!seen[\$0]++ { \$1 = \$1; text = text \" \" \$0 }
   END { print \"warning\" substr(text, 1, 400) }" "$work/warnings" || exit 1
+abridge() { if [ "$#" -gt 4 ]; then echo "$1 $2 $3 +$(($# - 3))"; else echo "${*:--}"; fi; }
+irreversible=""
+[ "$manager" != apt ] || apt_find_irreversible
+[ -z "$irreversible" ] || echo "warning No rollback, as apt no longer has the installed version: $(abridge $irreversible)"
 names=$(plain_names $planned) || exit 1
-set -- $names
-for name; do echo "update $name"; done
-if [ "$#" -gt 4 ]; then echo "brief $1 $2 $3 +$(($# - 3))"; else echo "brief ${*:--}"; fi
+for name in $names; do echo "update $name"; done
+echo "brief $(abridge $names)"
