@@ -14,7 +14,7 @@ use super::{ConnectionOptions, Interrupted};
 use crate::check::conventions::HEALTHY;
 use crate::diagnostic::Problems;
 use crate::evaluate::Reply;
-use crate::inventory::{Absence, Absences, NodeName};
+use crate::inventory::{Absence, Absences, NodeName, NodeSet};
 use crate::lock::{AbsenceBoard, FORGOTTEN, Notice, NoticeBoard, RUNNING, find_holder};
 use crate::plan::{DEFAULT_FAN_OUT, Forecast, Plan, PlannedChange, ServiceTarget};
 use crate::project::unguarded::suggested_systems;
@@ -321,6 +321,9 @@ async fn measure(plan: &Plan, transport: &dyn Transport, clock: &dyn Clock) -> S
         let at_hand = at_hand.map(|it| it.name.clone()).collect();
         let unwell = systems.iter_mut().filter(|it| it.healthy != Some(true));
         join_all(unwell.map(|system| advise(plan, inspector, system, &at_hand))).await;
+        if let Some(systemd) = systems.iter_mut().find(|it| it.name == "systemd") {
+            report_failed_units(systemd, &hosts, &at_hand);
+        }
         Status {
             cluster: inventory.name.clone(),
             simulated: inventory.is_simulated,
@@ -333,6 +336,16 @@ async fn measure(plan: &Plan, transport: &dyn Transport, clock: &dyn Clock) -> S
         }
     })
     .await
+}
+
+/// The budget of the module counts hosts that answer, so its members say nothing of their units.
+fn report_failed_units(systemd: &mut SystemStatus, hosts: &[HostStatus], at_hand: &NodeSet) {
+    let failed = hosts.iter().filter(|it| !it.units.failed_units.is_empty());
+    let failed: NodeSet = failed.map(|it| it.name.clone()).collect();
+    let failed = failed.intersection(at_hand);
+    if !failed.is_empty() {
+        systemd.report(Some(false), format!("a unit has failed on {failed}"));
+    }
 }
 
 fn host_status(node: &NodeName, reply: Reply, systems: &[SystemStatus]) -> HostStatus {

@@ -302,7 +302,7 @@ impl SystemStatus {
     }
 
     /// Keeps the first reason why the system is not healthy.
-    fn report(&mut self, healthy: Option<bool>, reason: String) {
+    pub fn report(&mut self, healthy: Option<bool>, reason: String) {
         if self.reason.is_none() {
             (self.healthy, self.reason) = (healthy, Some(reason));
         }
