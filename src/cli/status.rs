@@ -2,6 +2,7 @@ use super::arguments::{Color, Format, StatusFlags};
 use super::exit::{Exit, Stop};
 use super::run::check_ssh_config;
 use super::streams::{error_style, print, say};
+use crate::diagnostic::screen::fit_to_screen;
 use crate::driver::{Status, describe_status};
 use crate::journal::RunFailureKind;
 use crate::plan::Plan;
@@ -27,7 +28,7 @@ pub(super) fn show_status(flags: &StatusFlags, color: Color) -> Result<Exit, Sto
     status.mask(project.inventory().secrets());
     let code = exit_code(&status);
     print(&match flags.output.format {
-        Format::Human => describe_status(&status),
+        Format::Human => fit_to_screen(&describe_status(&status)),
         Format::Json => {
             let mut json = serde_json::json!(status);
             (json["format"], json["exit_code"]) = (1.into(), code.into());

@@ -94,7 +94,9 @@ pub enum ProjectError {
     )]
     #[diagnostic(
         code(project::no_inventory),
-        help("pass one with -i FILE, or try the runbook on the simulated cluster with --sim")
+        help(
+            "`quorate init HOSTS` writes one; or pass yours with -i FILE, or try the simulated cluster with --sim"
+        )
     )]
     NoInventory {
         /// Where it was looked for last.

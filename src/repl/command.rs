@@ -10,6 +10,7 @@ use super::session::{Done, DoneKind};
 use super::speech::{say, write_out};
 use super::words::runbook_of;
 use crate::diagnostic::nearest;
+use crate::diagnostic::screen::fit_to_screen;
 use crate::driver::describe_status;
 use crate::inventory::{NodeName, NodeSet};
 use crate::library::{RUNBOOKS, Shipped};
@@ -306,7 +307,7 @@ impl Conversation {
     fn tell_status(&mut self) -> Result<(), String> {
         let mut status = self.session.whole_status().map_err(|error| error.to_string())?;
         status.mask(self.session.inventory().secrets());
-        print_paged(&describe_status(&status));
+        print_paged(&fit_to_screen(&describe_status(&status)));
         self.look();
         Ok(())
     }
@@ -460,7 +461,7 @@ impl Conversation {
             }
             text.push_str("  !COMMAND                    runs a command on this machine\n");
             text.push_str("  ?NAME                       the same as `:help NAME`\n");
-            print_paged(&text);
+            print_paged(&fit_to_screen(&text));
             return Ok(());
         }
         let bare = name.trim_start_matches(':');
@@ -474,7 +475,7 @@ impl Conversation {
             return Ok(());
         }
         match (vocabulary.describe(name), vocabulary.nearest(name)) {
-            (Some(text), _) => print_paged(&text),
+            (Some(text), _) => print_paged(&fit_to_screen(&text)),
             (None, Some(near)) => {
                 return Err(format!(
                     "no help found for `{name}`; {}",

@@ -4,7 +4,10 @@ use std::fmt::Write;
 
 use clap::CommandFactory;
 
-use super::Arguments;
+use super::{Arguments, HELP_WIDTH};
+
+/// Where the description of a command begins.
+const MARGIN: usize = 15;
 
 const GROUPS: [(&str, &str); 6] = [
     ("Everyday", "init status check plan run resume repl"),
@@ -31,6 +34,7 @@ pub(in crate::cli) fn command_line() -> clap::Command {
         for name in names.split(' ') {
             let about = command.find_subcommand(name).and_then(clap::Command::get_about);
             let about = about.map(ToString::to_string).unwrap_or_default();
+            let about = textwrap::wrap(&about, HELP_WIDTH - MARGIN).join(&format!("\n{:MARGIN$}", ""));
             let _ = writeln!(list, "  {name_style}{name:11}{name_style:#}  {about}");
         }
         list.push('\n');

@@ -31,20 +31,23 @@ pub(super) use shared::{
     ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, RunbookFlags, SshFlags, WindowFlags,
 };
 
+const HELP_WIDTH: usize = 80;
+
 const EXAMPLES: &str = "\
 Examples:
-  quorate check update.runbook                find mistakes; no node is contacted
-  quorate run update.runbook --sim --yes      try it on the simulated cluster
-  quorate run update.runbook -i cluster.toml  run it on the real cluster
+  quorate init 'web[1-3]'           write cluster.toml for these hosts
+  quorate check update.runbook      find mistakes; no node is contacted
+  quorate run update.runbook --sim  try it on a simulated cluster
+  quorate run update.runbook        run it on the real cluster
 
-Exit codes: 0 done, 1 a step failed, 2 usage error, 3 the runbook has errors, 4 a guard refused,
-5 a node could not be reached, 6 the outcome of a step is unknown, 7 the cluster is locked,
+Exit codes: 0 done, 1 a step failed, 2 usage error, 3 the runbook has errors, 4 a guard refused, \
+5 a node could not be reached, 6 the outcome of a step is unknown, 7 the cluster is locked, \
 8 a question was declined or not answered, 9 the run is paused, 130 interrupted.";
 
 const GUARDS: &str = "\
-Guards: quorate checks budgets and guards before each stop, restart, reboot, package upgrade, and
-restart of the network, the firewall or a container engine. It watches unknown commands such as
-./deploy.sh, and guards them once they have restarted a service. It cannot guard that first restart,
+Guards: quorate checks budgets and guards before each stop, restart, reboot, package upgrade, and \
+restart of the network, the firewall or a container engine. It watches unknown commands such as \
+./deploy.sh, and guards them once they have restarted a service. It cannot guard that first restart, \
 a restart after the command has ended, or a system that the inventory does not mention.";
 
 const INVENTORIES: &str = "\
@@ -62,7 +65,7 @@ Example: quorate inventory show -i hosts.ini --format json";
 
 /// Run maintenance runbooks on clusters, with built-in guards.
 #[derive(Debug, Parser)]
-#[command(name = "quorate", version, after_help = EXAMPLES)]
+#[command(name = "quorate", version, after_help = EXAMPLES, max_term_width = HELP_WIDTH)]
 pub(super) struct Arguments {
     /// When to use colours; auto uses them on a terminal, unless NO_COLOR is set.
     #[arg(
@@ -103,8 +106,8 @@ pub(super) enum Command {
     Repl(ReplFlags),
     /// Run a runbook.
     #[command(
-        after_help = "Example: quorate run replace-cs-disk.runbook --set cs=1026 --set mount=/pstorage/disk2",
-        after_long_help = format!("{GUARDS}\n\nExample: quorate run replace-cs-disk.runbook --set cs=1026 --set mount=/pstorage/disk2")
+        after_help = "Example: quorate run deploy.runbook --set version=2.4 --limit 'web[1-3]'",
+        after_long_help = format!("{GUARDS}\n\nExample: quorate run deploy.runbook --set version=2.4 --limit 'web[1-3]'")
     )]
     Run(RunFlags),
     /// Run one command on many nodes; nodes with the same output are shown together.
@@ -120,17 +123,15 @@ pub(super) enum Command {
     PutBack(HostFlags),
     /// Copy files to many nodes; only files that differ are replaced.
     #[command(
-        after_help = "Examples:\n  quorate copy app.conf web:/etc/\n  quorate copy app.conf 'node[1-5]:/etc/app.conf' --as-root --mode 640 --dry-run"
+        after_help = "Examples:\n  quorate copy app.conf web:/etc/\n  quorate copy app.conf 'web[1-5]:/etc/app.conf' --as-root --mode 640"
     )]
     Copy(CopyFlags),
     /// Fetch files from many nodes.
-    #[command(
-        after_help = "Example: quorate fetch web:/var/log/app.log logs     writes logs/web1/app.log, …"
-    )]
+    #[command(after_help = "Example: quorate fetch web:/var/log/app.log logs   writes logs/web1/app.log")]
     Fetch(FetchFlags),
     /// Continue an interrupted run without repeating completed steps.
     #[command(
-        after_help = "Examples:\n  quorate resume                              the newest run, if it is unfinished\n  quorate resume update-nodes --mark done \"run \\\"yum -y update\\\"\" node2 \"done by hand\"\n  quorate resume --from run.json -i cluster.toml"
+        after_help = "Examples:\n  quorate resume          the newest run, if it is unfinished\n  quorate resume deploy --mark done 'run \"./migrate\"' web2 'done by hand'\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
     /// Pause a run from another terminal; the hosts in progress finish first.
@@ -158,27 +159,27 @@ pub(super) enum Command {
     Check(CheckFlags),
     /// Test a runbook on a simulated cluster by injecting every fault at every step.
     #[command(
-        after_help = "Examples:\n  quorate rehearse update.runbook --sim              one fault at a time\n  quorate rehearse update.runbook --sim --faults 2   every pair of faults\n  quorate rehearse update.runbook --sim --time 60s   also try random combinations\n  quorate rehearse update.runbook -i cluster.toml --from-live now.toml   from the cluster's current state\n\nExit codes: 0 every safety promise (such as keeping a quorum) held, 2 usage error, 3 the runbook has errors, 4 a promise was broken."
+        after_help = "Examples:\n  quorate rehearse update --sim                  one fault at a time\n  quorate rehearse update --sim --faults 2       every pair of faults\n  quorate rehearse update --sim --time 60s       also random combinations\n  quorate rehearse update --from-live now.toml   from the cluster's state\n\nExit codes: 0 every safety promise (such as keeping a quorum) held, 2 usage error, 3 the runbook has errors, 4 a promise was broken."
     )]
     Rehearse(RehearseFlags),
     /// Show what a runbook will do, as plain commands with comments; no node is contacted.
     #[command(
-        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --measure         also evaluate guards and facts on the cluster"
+        after_help = "Examples:\n  quorate plan update-nodes -i cluster.toml\n  quorate plan update-nodes --measure   also ask the cluster"
     )]
     Plan(PlanFlags),
     /// Write a documentation page for a runbook: purpose, parameters, guards, plan, and what to do when it stops.
     #[command(
-        after_help = "Examples:\n  quorate doc update-nodes -i cluster.toml > update-nodes.md     the page also works as a runbook\n  quorate doc update-nodes --format html > update-nodes.html"
+        after_help = "Examples:\n  quorate doc update-nodes > update-nodes.md   the page also works as a runbook\n  quorate doc update-nodes --format html > update-nodes.html"
     )]
     Doc(DocFlags),
     /// Compare two versions of a runbook; changes that reduce safety are listed first.
     #[command(
-        after_help = "Compares the steps, guards, services, modules and resulting plans of the two versions.\nIgnores comments and layout, and contacts no node.\nExits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
+        after_help = "Compares the steps, guards, services, modules and resulting plans of the two versions. Ignores comments and layout, and contacts no node. Exits with 0 if nothing changed, and with 1 if anything did.\n\nExample: quorate diff old.runbook new.runbook -i cluster.toml"
     )]
     Diff(DiffFlags),
     /// List a runbook as plain shell commands, in a script that quorate runs with its guards.
     #[command(
-        after_help = "Examples:\n  quorate expand update.runbook > update.sh   review it, then: sh update.sh\n  quorate expand update.runbook --plain       only the commands, to type by hand"
+        after_help = "Examples:\n  quorate expand update.runbook > update.sh   review it, then: sh update.sh\n  quorate expand update.runbook --plain       only the commands"
     )]
     Expand(ExpandFlags),
     /// Run a script that `quorate expand` wrote. The script calls this itself.
@@ -194,7 +195,7 @@ pub(super) enum Command {
     Runbooks(RunbooksFlags),
     /// List the supported systems, with their services and runbooks.
     #[command(
-        after_help = "Examples:\n  quorate modules              list them\n  quorate modules kafka        find one\n  quorate runbooks zookeeper   list the guards, services, verbs and facts of a module"
+        after_help = "Examples:\n  quorate modules              list them\n  quorate modules kafka        find one\n  quorate runbooks zookeeper   list what a module has"
     )]
     Modules(ModulesFlags),
     /// Format runbooks.
@@ -212,9 +213,7 @@ pub(super) enum Command {
     #[command(after_help = "Example: quorate inventory show -i cluster.toml")]
     Inventory(InventoryFlags),
     /// Print a completion script for a shell.
-    #[command(
-        after_help = "Example: quorate completions bash > ~/.local/share/bash-completion/completions/quorate"
-    )]
+    #[command(after_help = "Example: source <(quorate completions bash)")]
     Completions(CompletionFlags),
     /// Write the man pages into a folder.
     #[command(hide = true)]

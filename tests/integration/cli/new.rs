@@ -1,6 +1,7 @@
 //! `quorate new`, and what comes with quorate.
 
 use super::*;
+use crate::pty::Terminal;
 
 #[test]
 fn what_comes_with_quorate_runs_from_any_folder() {
@@ -81,12 +82,56 @@ fn a_new_runbook_is_tried_on_the_inventory_that_was_found() {
     place.run(&["new", "a"]).ends(0).complains("cluster.toml --sim");
 }
 
+/// The names in the list of commands. A description that continues is indented further.
+fn commands_in(help: &str) -> impl Iterator<Item = &str> {
+    let lines = help.lines().take_while(|line| *line != "Options:");
+    let names = lines.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    names.filter(|name| !name.is_empty())
+}
+
+#[test]
+fn every_help_fits_80_columns() {
+    let place = Place::new();
+    let overview = place.run(&["--help"]);
+    let mut helps = overview.out.clone();
+    for command in commands_in(&overview.out) {
+        for flag in ["-h", "--help"] {
+            helps.push_str(&place.run(&[command, flag]).ends(0).out);
+        }
+    }
+    let wide = Vec::from_iter(helps.lines().filter(|line| line.chars().count() > 80));
+    assert!(wide.is_empty(), "{wide:#?}");
+}
+
+/// The terminal marks each row that it had to break itself.
+#[test]
+fn status_and_the_prompts_help_break_between_words() {
+    let place = Place::new();
+    let start = |command| {
+        Terminal::start(
+            (100, 80),
+            place.folder.path(),
+            &[command, "--sim=etcd_member_down"],
+            &[],
+        )
+    };
+    let mut status = start("status");
+    status.until("the last line", |screen| screen.contains("lock  "));
+    let mut prompt = start("repl");
+    prompt.until("the prompt", |screen| screen.contains("SIMULATED>"));
+    prompt.press(":help\r");
+    prompt.until("the last command", |screen| screen.contains("?NAME"));
+    for terminal in [status, prompt] {
+        let is_broken = (0..100).any(|row| terminal.cells().row_wrapped(row));
+        assert!(!is_broken, "{}", terminal.screen());
+    }
+}
+
 #[test]
 fn each_subcommand_has_a_man_page_and_completions() {
     let place = Place::new();
     let help = place.run(&["--help"]);
-    let lines = help.out.lines().take_while(|line| *line != "Options:");
-    let commands = lines.filter_map(|line| line.strip_prefix("  ")?.split_whitespace().next());
+    let commands = commands_in(&help.out);
     place.run(&["man-pages", "."]).ends(0);
     let scripts = ["bash", "zsh", "fish"].map(|shell| place.run(&["completions", shell]).out.clone());
     let mut count = 0;
