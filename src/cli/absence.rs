@@ -10,8 +10,8 @@ use super::exit::{Exit, Stop};
 use super::run::{check_ssh_config, prepare_opened};
 use super::streams::{error_style, say};
 use crate::check::conventions::{MAY_STAY_OUT, ON_PUT_BACK, SILENCE_LENGTH};
-use crate::driver::{ERRAND_TEXT, find_obstacle, is_interrupted_within, is_nested, write_in, write_now};
-use crate::inventory::{Absence, Errand, NodeName};
+use crate::driver::{TAKE_OUT_TEXT, find_obstacle, is_interrupted_within, is_nested, write_in, write_now};
+use crate::inventory::{Absence, AbsenceCommand, NodeName};
 use crate::journal::RunFailureKind;
 use crate::project::{InventoryChoice, Project, read_limit};
 use crate::report::neutralise_text;
@@ -29,7 +29,11 @@ const PASSING: [RunFailureKind; 3] = [
 ];
 
 /// Takes a host out for `length`, or without one puts it back.
-pub(super) fn run_errand(flags: &HostFlags, length: Option<Duration>, color: Color) -> Result<Exit, Stop> {
+pub(super) fn run_absence_command(
+    flags: &HostFlags,
+    length: Option<Duration>,
+    color: Color,
+) -> Result<Exit, Stop> {
     check_ssh_config(flags.ssh.ssh_config.as_deref())?;
     if length.into_iter().chain(flags.wait).any(|it| it > LONGEST) {
         return Err(Stop::Usage("--for and --wait can be at most a year".to_owned()));
@@ -42,10 +46,10 @@ pub(super) fn run_errand(flags: &HostFlags, length: Option<Duration>, color: Col
         }
         let ready = prepare(flags, length, flags.dry_run, color)?;
         let is_final = flags.dry_run || ready.project.is_simulated() || is_nested(ready.project.inventory());
-        let errand = ready.environment.errand.get().cloned();
+        let absence_command = ready.environment.absence_command.get().cloned();
         let exit = carry_out(&options, color, ready)?;
-        match (exit, errand) {
-            (Exit::Run(0), Some(Errand::TakeOut(record))) if !is_final && !flags.report.quiet => {
+        match (exit, absence_command) {
+            (Exit::Run(0), Some(AbsenceCommand::TakeOut(record))) if !is_final && !flags.report.quiet => {
                 let Absence { host, until, .. } = *record;
                 say(&format!(
                     "{host} is out until {until}; afterwards run: quorate put-back {host}\n"
@@ -59,7 +63,7 @@ pub(super) fn run_errand(flags: &HostFlags, length: Option<Duration>, color: Col
                 pause()?;
                 continue;
             }
-            (Exit::Run(1 | 5), Some(Errand::PutBack(host))) if !is_final => {
+            (Exit::Run(1 | 5), Some(AbsenceCommand::PutBack(host))) if !is_final => {
                 say(&format!(
                     "{host} stays out; once it is well, repeat: quorate put-back {host}\n"
                 ));
@@ -117,7 +121,7 @@ fn prepare(flags: &HostFlags, length: Option<Duration>, dry_run: bool, color: Co
         )));
     };
     let text = write_runbook(project.without_scripts(), &host, length)?;
-    let problems = project.check_text(ERRAND_TEXT, &text);
+    let problems = project.check_text(TAKE_OUT_TEXT, &text);
     let run = RunFlags {
         runbook: RunbookFlags {
             file: "-".into(),
@@ -131,17 +135,17 @@ fn prepare(flags: &HostFlags, length: Option<Duration>, dry_run: bool, color: Co
         ..RunFlags::default()
     };
     let mut ready = prepare_opened(&run, (project, problems), error_style(color))?;
-    let errand = match length {
+    let absence_command = match length {
         // A simulated cluster has no record, so the host leaves first.
         None if ready.project.is_simulated() => return Ok(ready),
-        None => Errand::PutBack(host),
+        None => AbsenceCommand::PutBack(host),
         Some(length) => {
             let settings = &mut Arc::make_mut(&mut ready.plan.program).settings.all;
             for setting in settings.iter_mut().filter(|it| it.name == SILENCE_LENGTH) {
                 setting.common = Value::Duration(length);
                 setting.by_node.clear();
             }
-            Errand::TakeOut(Box::new(Absence {
+            AbsenceCommand::TakeOut(Box::new(Absence {
                 host: host.to_string(),
                 owner: name_user(),
                 reason: flags.lock.reason.clone().unwrap_or_default(),
@@ -151,7 +155,7 @@ fn prepare(flags: &HostFlags, length: Option<Duration>, dry_run: bool, color: Co
             }))
         }
     };
-    drop(ready.environment.errand.set(errand));
+    drop(ready.environment.absence_command.set(absence_command));
     Ok(ready)
 }
 

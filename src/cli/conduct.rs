@@ -14,8 +14,8 @@ use crate::driver::{
     ConnectionOptions, Interrupted, JournaledRun, LockOptions, Setting, describe_self, output_folder,
     pause_file, write_now,
 };
-use crate::journal::Parking;
 use crate::journal::{OverriddenFinding, Recorder};
+use crate::journal::{Pausing, RunFailureKind};
 use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
 use crate::rehearsal::describe_passed_over;
@@ -159,9 +159,9 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     let pause_file = journaled
         .as_ref()
         .map(|it| pause_file(it.journal.borrow().whole().folder(), &it.name()));
-    environment.parking.replace(Parking {
+    environment.pausing.replace(Pausing {
         pause_file,
-        ..window.parking()
+        ..window.pausing()
     });
     let cluster_options = || write_cluster_options(&project, &report_options.connection);
     environment.cluster_options.get_or_init(cluster_options);
@@ -218,19 +218,18 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     drop(report);
     drop(setting);
     if let Some(notifier) = notifier.and_then(Rc::into_inner) {
-        tell_end(notifier, &ended, environment.has_parked.get());
+        tell_end(notifier, &ended, environment.has_paused.get());
     }
     let told = journaled.filter(|_| !options.dry_run).map(|journaled| {
+        // `take-out` is repeated instead, and a resume would lack the input.
+        let has_input = report_options
+            .passthrough
+            .as_ref()
+            .is_some_and(|it| it.input.is_some());
+        let can_resume = environment.absence_command.get().is_none() && !has_input;
         close_journaled(
             journaled,
-            // `take-out` is repeated instead, and a resume would lack the input.
-            Some(&again).filter(|_| {
-                environment.errand.get().is_none()
-                    && report_options
-                        .passthrough
-                        .as_ref()
-                        .is_none_or(|it| it.input.is_none())
-            }),
+            can_resume.then_some(&again),
             is_human,
             report_options.quiet,
             ended.as_ref().ok().map(|it| it.exit_code),
@@ -279,15 +278,15 @@ fn open_notifier(
 }
 
 /// Sends word of the end, and says which messages were not delivered.
-fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_parked: bool) {
+fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_paused: bool) {
     match ended {
         Ok(ending) if ending.exit_code == 0 => notifier.send("ended", json!({"exit_code": 0})),
         Ok(ending) => {
             let failure = ending.failure.as_ref();
             notifier.send(
-                // `parked` is documented only for a pause between hosts.
-                if has_parked && ending.exit_code == 9 {
-                    "parked"
+                // This event is documented only for a pause between hosts.
+                if has_paused && ending.exit_code == 9 {
+                    RunFailureKind::Paused.key()
                 } else {
                     "failed"
                 },
@@ -330,7 +329,7 @@ fn close_journaled(
         _ if !is_human => {}
         (Some(0 | 7), _) | (_, None) => told.push_str(&is_kept),
         (Some(9), Some(again)) => {
-            told.push_str(&format!("parked; continue with: quorate resume {name}{again}\n"))
+            told.push_str(&format!("paused; continue with: quorate resume {name}{again}\n"))
         }
         (_, Some(again)) => {
             told.push_str(&is_kept);

@@ -6,7 +6,7 @@ use super::show::find_run;
 use super::streams::say;
 use crate::driver::{RunList, describe_self, journal_folder, pause_file};
 
-/// Asks a run to park before its next host.
+/// Asks a run to pause before its next host.
 pub(super) fn pause_run(flags: &PauseFlags) -> Result<Exit, Stop> {
     let (runs, folder) = (RunList::read()?, journal_folder()?);
     let alive: Vec<_> = runs

@@ -35,7 +35,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let style = error_style(color);
     let run = choose_run(flags)?;
     let interrupted = Interrupted::find(&run)?;
-    if crate::driver::is_errand(interrupted.opening()) {
+    if crate::driver::is_absence_command(interrupted.opening()) {
         let title = &interrupted.opening().title;
         return Err(Stop::Usage(format!(
             "run {run} needs no resume; repeat `quorate {title}`"
@@ -267,7 +267,8 @@ fn choose_run(flags: &ResumeFlags) -> Result<String, Stop> {
         .filter(|it| !it.is_session)
         .take(MOST_SEARCHED)
     {
-        accounts.extend(Some(runs.load(heading)?).filter(|it| !crate::driver::is_errand(&it.opening)));
+        accounts
+            .extend(Some(runs.load(heading)?).filter(|it| !crate::driver::is_absence_command(&it.opening)));
         if choose_newest(&accounts) != Choice::None {
             break;
         }

@@ -94,10 +94,10 @@ pub(super) fn refuse_nested(inventory: &Inventory) -> RunFailure {
 }
 
 /// The killed `take-out` or `put-back` of this machine that still holds the lock. Repeating it takes the place of a resume.
-pub(super) fn killed_errand(holder: &Sighting) -> Option<String> {
+pub(super) fn killed_absence_command(holder: &Sighting) -> Option<String> {
     let run = &holder.holder.run;
     Interrupted::find(run)
-        .is_ok_and(|it| super::is_errand(it.opening()))
+        .is_ok_and(|it| super::is_absence_command(it.opening()))
         .then(|| run.clone())
 }
 
@@ -114,7 +114,7 @@ pub(crate) fn find_obstacle(
 ) -> Result<Option<RunFailure>, ProjectError> {
     let look = async |transport: &SshTransport| lock_holder(&plan.inventory, transport).await;
     let holder = connection.visit(&plan.inventory, &Terminal::new(None), look)?;
-    if let Some(seen) = holder.filter(|it| !it.is_past() && killed_errand(it).is_none()) {
+    if let Some(seen) = holder.filter(|it| !it.is_past() && killed_absence_command(it).is_none()) {
         return Ok(Some(RunFailure {
             message: format!("{} holds the lock", seen.holder.owner),
             help: None,
@@ -122,7 +122,7 @@ pub(crate) fn find_obstacle(
         }));
     }
     let trial = RunEnvironment {
-        errand: environment.errand.clone(),
+        absence_command: environment.absence_command.clone(),
         is_silent: true,
         ..RunEnvironment::default()
     };

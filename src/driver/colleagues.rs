@@ -21,7 +21,7 @@ use crate::transport::{Answer, Person, Question, QuestionKind, StepPath, Termina
 /// The title of the runbook of `quorate on --rolling`.
 pub(crate) const ROLLING_TITLE: &str = "on-rolling";
 /// These return a host to service, and change nothing else on it.
-const ERRAND_TITLES: [&str; 2] = ["take-out", "put-back"];
+const TAKE_OUT_TITLES: [&str; 2] = ["take-out", "put-back"];
 const REPEATS: &str = "and this run would repeat that work";
 /// How many unfinished runs a new run names.
 const MOST_NAMED: usize = 3;
@@ -154,7 +154,7 @@ impl<'a> Announcement<'a> {
             return Ok(());
         }
         Err(RunFailure {
-            kind: RunFailureKind::Parked,
+            kind: RunFailureKind::Paused,
             message: format!("{found}; nothing was started"),
             help: Some(format!(
                 "to give this run up: quorate status --forget {}\nto continue, resume with --answer {}=yes; --skip leaves out hosts that are done",
@@ -180,7 +180,7 @@ impl<'a> Announcement<'a> {
         // That may have been a rollback, which the rest of this run would reverse.
         let overlap = since
             .iter()
-            .filter(|it| !ERRAND_TITLES.contains(&it.runbook.as_str()))
+            .filter(|it| !TAKE_OUT_TITLES.contains(&it.runbook.as_str()))
             .find_map(|it| {
                 // A list that was cut may have any host.
                 let hosts = NodeSet::expand(&it.hosts)
@@ -254,11 +254,11 @@ impl<'a> Announcement<'a> {
         let failure = ending
             .failure
             .as_ref()
-            .filter(|it| self.is_runbook || it.kind == RunFailureKind::Parked);
+            .filter(|it| self.is_runbook || it.kind == RunFailureKind::Paused);
         let own = {
             let mut notice = self.notice.borrow_mut();
             failure
-                .map_or(DONE, |it| it.kind.word())
+                .map_or(DONE, |it| it.kind.key())
                 .clone_into(&mut notice.state);
             // The message of a failed step quotes its command and output, which may be private.
             match failure {

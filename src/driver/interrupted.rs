@@ -18,11 +18,11 @@ use crate::report::describe_change;
 use crate::transport::StepPath;
 
 /// The name under which the journal has the runbook of `take-out` or `put-back`.
-pub(crate) const ERRAND_TEXT: &str = "take-out or put-back";
+pub(crate) const TAKE_OUT_TEXT: &str = "take-out or put-back";
 
 /// Whether a run is a `take-out` or `put-back`, which is repeated instead of resumed.
-pub(crate) fn is_errand(opening: &Opening) -> bool {
-    opening.script == "-" && opening.texts.first().is_some_and(|it| it.0 == ERRAND_TEXT)
+pub(crate) fn is_absence_command(opening: &Opening) -> bool {
+    opening.script == "-" && opening.texts.first().is_some_and(|it| it.0 == TAKE_OUT_TEXT)
 }
 
 /// A run that was interrupted, and may be taken up again.

@@ -147,7 +147,7 @@ pub fn name_run(title: &str) -> String {
     format!("{stamp}-{title}-{letters:04x}")
 }
 
-/// The file that asks a run to park. A signal would not reach the run of a colleague who shares the journal.
+/// The file that asks a run to pause. A signal would not reach the run of a colleague who shares the journal.
 pub(crate) fn pause_file(journal: &Path, run: &str) -> PathBuf {
     journal.join(ALIVE).join(format!("{run}.pause"))
 }

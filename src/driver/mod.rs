@@ -34,7 +34,7 @@ pub(crate) use absence::{PARENT_CLUSTER, find_obstacle, is_interrupted_within, i
 pub(crate) use calendar::{read_until, write_ago, write_in};
 pub(crate) use colleagues::ROLLING_TITLE;
 pub use connection_options::ConnectionOptions;
-pub(crate) use interrupted::{Continuation, ERRAND_TEXT, Interrupted, is_errand};
+pub(crate) use interrupted::{Continuation, Interrupted, TAKE_OUT_TEXT, is_absence_command};
 pub(crate) use journal_folder::{
     LivenessLock, describe_self, export_run, history_file, import_run, journal_folder, output_folder,
     pause_file, verify_journal, write_export, write_now,

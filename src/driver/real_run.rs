@@ -111,7 +111,7 @@ impl RealRun<'_> {
                 has_lock: self.lock.is_some(),
                 terminal: (!shared.is_silent).then(|| self.terminal.clone()),
             });
-            let own = shared.errand.get().map(|it| it.host().to_string());
+            let own = shared.absence_command.get().map(|it| it.host().to_string());
             for it in shared.absences.borrow().out() {
                 if !shared.is_silent && !it.is_own && own.as_ref() != Some(&it.host) {
                     self.terminal
@@ -189,7 +189,7 @@ async fn with_renewals<T>(
     let renew = async {
         let steps = plan.renewals();
         // The silence of `take-out` ends on time.
-        while !steps.is_empty() && !options.dry_run && environment.errand.get().is_none() {
+        while !steps.is_empty() && !options.dry_run && environment.absence_command.get().is_none() {
             io.clock.sleep(RENEW_EVERY).await;
             let hosts = environment.silenced.lock().await;
             for host in hosts.iter() {

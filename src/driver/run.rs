@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Setting;
-use super::absence::{killed_errand, lock_holder};
+use super::absence::{killed_absence_command, lock_holder};
 use super::colleagues::{Announcement, Announcing};
 use super::connection_options::open_runtime;
 use super::elsewhere::leave_word;
@@ -130,9 +130,9 @@ impl Project {
         let clock = SystemClock::new();
         let steady = SteadyClock::new();
         let mut wishes = setting.lock.clone();
-        if environment.errand.get().is_some() && !options.dry_run {
+        if environment.absence_command.get().is_some() && !options.dry_run {
             let holder = runtime.block_on(lock_holder(inventory, transport));
-            wishes.former_run = holder.as_ref().and_then(killed_errand);
+            wishes.former_run = holder.as_ref().and_then(killed_absence_command);
         }
         let lock = wishes.open(HolderKind::Run, plan, options, transport, &steady)?;
         let run = RealRun {

@@ -10,8 +10,8 @@ use super::{Inventory, Node, NodeName, NodeSet};
 pub(crate) const LEAVING: &str = "leaving";
 pub(crate) const OUT: &str = "out";
 pub(crate) const BACK: &str = "back";
-/// A run has parked in the middle of the host, and the work on it goes on by hand.
-pub(crate) const PARKED: &str = "parked";
+/// A run has paused in the middle of the host, and the work on it goes on by hand. Records, notices and JSON store this word.
+pub(crate) const PAUSED: &str = "parked";
 /// The state of a record that cannot be read.
 pub(crate) const UNKNOWN: &str = "unknown";
 /// The address of a node that shares this machine with others. Their names mean something only in the current folder,
@@ -84,8 +84,8 @@ impl Absence {
         if self.state == UNKNOWN {
             return format!("may be out: {}", self.cause);
         }
-        if self.state == PARKED {
-            return format!("is out while run {run} of {owner} is parked");
+        if self.state == PAUSED {
+            return format!("is out while run {run} of {owner} is paused");
         }
         let is_leaving = self.state == LEAVING;
         let parts = [
@@ -117,18 +117,18 @@ impl Absence {
 
 /// What a run of `take-out` or `put-back` does with the `losing $node` of its runbook.
 #[derive(Debug, Clone)]
-pub(crate) enum Errand {
+pub(crate) enum AbsenceCommand {
     /// Only its start. This is the record to write.
     TakeOut(Box<Absence>),
     /// Only its end.
     PutBack(NodeName),
 }
 
-impl Errand {
+impl AbsenceCommand {
     pub fn host(&self) -> NodeName {
         match self {
-            Errand::TakeOut(record) => record.node(),
-            Errand::PutBack(host) => host.clone(),
+            AbsenceCommand::TakeOut(record) => record.node(),
+            AbsenceCommand::PutBack(host) => host.clone(),
         }
     }
 }
@@ -158,12 +158,12 @@ impl Absences {
     /// Those that are out on purpose, or may be, so that no other run returns them.
     pub fn taken_out(&self) -> impl Iterator<Item = &Absence> {
         self.out()
-            .filter(|it| !it.is_of_run() || (it.state == PARKED && !it.is_own))
+            .filter(|it| !it.is_of_run() || (it.state == PAUSED && !it.is_own))
     }
 
     /// Those that other runs have left out.
     pub fn left_out(&self) -> impl Iterator<Item = &Absence> {
         self.out()
-            .filter(|it| it.is_of_run() && it.state != PARKED && !it.is_own)
+            .filter(|it| it.is_of_run() && it.state != PAUSED && !it.is_own)
     }
 }

@@ -22,7 +22,7 @@ mod wildcard;
 mod written;
 
 pub(crate) use absence::{
-    Absence, Absences, BACK, Errand, LEAVING, OUT, PARKED, STAND_IN, UNKNOWN, recorded_address,
+    Absence, AbsenceCommand, Absences, BACK, LEAVING, OUT, PAUSED, STAND_IN, UNKNOWN, recorded_address,
 };
 pub(crate) use cluster::{ALL_NODES, OUTSIDE_LIMIT};
 pub use cluster::{Inventory, SshSettings};

@@ -2,7 +2,7 @@ use super::local_files::is_current_revision;
 use super::{Entry, EventKind, OpenAct, Opening, RunFailureKind, RunHistory};
 
 /// The exit code of a run that a person will go on with later.
-const PARKED: u8 = 9;
+const PAUSED: u8 = 9;
 /// The exit codes of a run that a guard, a node or the lock turned away.
 const TURNED_AWAY: [u8; 3] = [4, 5, 7];
 
@@ -26,7 +26,7 @@ pub enum RunState {
     Ended {
         /// The exit code.
         exit_code: u8,
-        /// How, in a word: `done`, `refused`, `parked`, …
+        /// How, in a word: `done`, `refused`, `paused`, …
         words: String,
     },
     /// It stopped without an end.
@@ -39,18 +39,18 @@ impl RunState {
         if is_alive {
             return RunState::Alive;
         }
-        // What was taken up again has no end before it has one of its own; only a parked run that
-        // was turned away before it did anything is parked still.
+        // What was taken up again has no end before it has one of its own; only a paused run that
+        // was turned away before it did anything is paused still.
         let mut last = None;
-        let mut is_parked_still = false;
+        let mut is_paused_still = false;
         for (_, entry) in entries {
             match entry {
-                Entry::Resumed(_) => is_parked_still = last.take() == Some(PARKED),
-                Entry::Sent(_) | Entry::Answered(_) => is_parked_still = false,
+                Entry::Resumed(_) => is_paused_still = last.take() == Some(PAUSED),
+                Entry::Sent(_) | Entry::Answered(_) => is_paused_still = false,
                 Entry::Happened(record) => {
                     if let EventKind::RunEnded { exit_code, .. } = record.what {
-                        let is_turned_away = is_parked_still && TURNED_AWAY.contains(&exit_code);
-                        last = Some(if is_turned_away { PARKED } else { exit_code });
+                        let is_turned_away = is_paused_still && TURNED_AWAY.contains(&exit_code);
+                        last = Some(if is_turned_away { PAUSED } else { exit_code });
                     }
                 }
                 _ => {}
@@ -71,6 +71,16 @@ impl RunState {
             RunState::Alive => "alive",
             RunState::Ended { words, .. } => words,
             RunState::BrokenOff => "broken off",
+        }
+    }
+
+    /// The state as programs read it.
+    pub fn key(&self) -> &str {
+        match self {
+            RunState::Ended { exit_code, .. } if *exit_code != 0 => {
+                RunFailureKind::of_exit_code(*exit_code).key()
+            }
+            _ => self.words(),
         }
     }
 }
@@ -183,14 +193,14 @@ mod tests {
             (vec![], false, "broken off"),
             (vec![], true, "alive"),
             (vec![ended(0)], false, "done"),
-            (vec![ended(9)], false, "parked"),
+            (vec![ended(9)], false, "paused"),
             (vec![ended(9), resumed()], false, "broken off"),
             (vec![ended(9), resumed(), ended(0)], false, "done"),
-            (vec![ended(9), resumed(), ended(7)], false, "parked"),
+            (vec![ended(9), resumed(), ended(7)], false, "paused"),
             (
                 vec![ended(9), resumed(), ended(4), resumed(), ended(5)],
                 false,
-                "parked",
+                "paused",
             ),
             (vec![ended(9), resumed(), sent(), ended(4)], false, "refused"),
             (vec![ended(9), resumed(), ended(6)], false, "unknown"),

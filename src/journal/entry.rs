@@ -223,8 +223,8 @@ pub struct Answered {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     /// Whether it was about something that the person has done.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_deed: bool,
+    #[serde(rename = "is_deed", default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_manual_step: bool,
     /// `yes`, `no`, `later`, `nobody` or `could_not`.
     pub answer: String,
     /// Why it could not be done.

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::diagnostic::Span;
-use crate::inventory::NodeName;
+use crate::inventory::{NodeName, PAUSED};
 
 /// How a step or a node ended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,8 +48,9 @@ pub struct RunFailure<S = Span> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RunFailureKind {
-    /// Parked at a manual step.
-    Parked,
+    /// Paused between two hosts, at a manual step or at a question of a resume.
+    #[serde(rename = "parked")]
+    Paused,
     /// The person said no.
     Declined,
     /// A guard refused.
@@ -69,7 +70,7 @@ pub enum RunFailureKind {
 
 impl RunFailureKind {
     const ALL: [RunFailureKind; 8] = [
-        RunFailureKind::Parked,
+        RunFailureKind::Paused,
         RunFailureKind::Declined,
         RunFailureKind::Refused,
         RunFailureKind::Failed,
@@ -89,13 +90,21 @@ impl RunFailureKind {
 
     /// Whether the run has stopped although nothing went wrong.
     pub(crate) fn is_pause(self) -> bool {
-        matches!(self, RunFailureKind::Parked | RunFailureKind::Interrupted)
+        matches!(self, RunFailureKind::Paused | RunFailureKind::Interrupted)
     }
 
-    /// The kind in one word, as reports show it and as the JSON output writes it.
+    /// The kind in one word, as it is stored and as programs read it.
+    pub fn key(self) -> &'static str {
+        match self {
+            RunFailureKind::Paused => PAUSED,
+            kind => kind.word(),
+        }
+    }
+
+    /// The kind in one word, as reports show it.
     pub fn word(self) -> &'static str {
         match self {
-            RunFailureKind::Parked => "parked",
+            RunFailureKind::Paused => "paused",
             RunFailureKind::Declined => "declined",
             RunFailureKind::Refused => "refused",
             RunFailureKind::Failed => "failed",
@@ -113,7 +122,7 @@ impl RunFailureKind {
     /// The language reference, "Exit codes": worst first 6, 5, 130, 7, 1, 4, 8, 9.
     pub fn exit_code(self) -> u8 {
         match self {
-            RunFailureKind::Parked => 9,
+            RunFailureKind::Paused => 9,
             RunFailureKind::Declined => 8,
             RunFailureKind::Refused => 4,
             RunFailureKind::Failed => 1,

@@ -97,7 +97,7 @@ impl Later {
                 self.ended.insert(row.path.clone());
                 self.for_good.insert(row.path.clone());
             }
-            what if what.is_deed() => {
+            what if what.is_change() => {
                 let body = row.bodies.last().unwrap_or(&self.root);
                 if self.bodies.contains(body) {
                     return;

@@ -263,7 +263,7 @@ mod tests {
             node_ended(StepResult::Skipped(String::new())),
         ];
         for kind in [
-            RunFailureKind::Parked,
+            RunFailureKind::Paused,
             RunFailureKind::Declined,
             RunFailureKind::Refused,
             RunFailureKind::Failed,
@@ -401,7 +401,7 @@ mod tests {
                 is_settled: false,
             },
             run_ended(None, 0),
-            run_ended(Some(failure(RunFailureKind::Parked, None)), 9),
+            run_ended(Some(failure(RunFailureKind::Paused, None)), 9),
         ]
     }
 

@@ -528,7 +528,7 @@ impl Person for ReplayingIo<'_> {
             let (word, why) = match &answer {
                 Answer::Yes => ("yes", None),
                 Answer::No => ("no", None),
-                Answer::Park => ("later", None),
+                Answer::Later => ("later", None),
                 Answer::CouldNot(why) => ("could_not", Some(why.clone())),
                 Answer::Nobody => ("nobody", None),
             };
@@ -538,7 +538,7 @@ impl Person for ReplayingIo<'_> {
                 name: question.name.clone(),
                 text: question.text.clone(),
                 node: key.node,
-                is_deed: question.kind == QuestionKind::Manual,
+                is_manual_step: question.kind == QuestionKind::Manual,
                 answer: word.to_owned(),
                 why,
             }));

@@ -164,7 +164,7 @@ impl Row {
     pub fn is_weighty(&self) -> bool {
         match &self.what {
             What::Command(command) => command.acts && !command.is_skipped,
-            What::Answer(answered) => answered.is_deed,
+            What::Answer(answered) => answered.is_manual_step,
             _ => false,
         }
     }
@@ -221,10 +221,10 @@ impl Row {
 
 impl What {
     /// Whether something is changed by it.
-    pub fn is_deed(&self) -> bool {
+    pub fn is_change(&self) -> bool {
         match self {
             What::Command(command) => command.acts && !command.is_skipped,
-            What::Answer(answered) => answered.is_deed,
+            What::Answer(answered) => answered.is_manual_step,
             What::CleaningUp { .. } => true,
             What::BodyBegan | What::BodyEnded(_) => false,
         }
@@ -270,7 +270,7 @@ fn read_answer(answered: &Answered) -> Answer {
     match answered.answer.as_str() {
         "yes" => Answer::Yes,
         "no" => Answer::No,
-        "later" => Answer::Park,
+        "later" => Answer::Later,
         "could_not" => Answer::CouldNot(answered.why.clone().unwrap_or_default()),
         _ => Answer::Nobody,
     }

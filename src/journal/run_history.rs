@@ -330,7 +330,7 @@ impl RunHistory {
                     name: name.clone(),
                     text: String::new(),
                     node: place.node.as_ref().map(ToString::to_string),
-                    is_deed: false,
+                    is_manual_step: false,
                     // A yes is never forgotten, and neither is the failed value that it belongs to.
                     answer: if is_kept && answer == RETRY { "yes" } else { answer }.to_owned(),
                     why: None,
@@ -492,7 +492,7 @@ impl RunHistory {
             rows.flat_map(|row| row.bodies.iter().cloned()).collect()
         };
         let cleaned = bodies_of(|what| matches!(what, What::CleaningUp { .. }));
-        let mut later = Later::new(cleaned, bodies_of(What::is_deed));
+        let mut later = Later::new(cleaned, bodies_of(What::is_change));
         let (mut kept, mut failed) = (Vec::with_capacity(self.rows.len()), Vec::new());
         self.is_pruned = true;
         for mut row in std::mem::take(&mut self.rows).into_iter().rev() {
@@ -500,7 +500,7 @@ impl RunHistory {
                 self.aftermath.attempts.note_answer(&row, &failed);
                 failed.extend(row.may_have_changed().then(|| row.path.clone()));
                 // Without a change that is forgotten now, other rows may be forgotten next time.
-                self.is_pruned &= !row.what.is_deed();
+                self.is_pruned &= !row.what.is_change();
                 self.aftermath.attempts.forget(&row);
                 continue;
             }

@@ -139,15 +139,15 @@ impl RunHistory {
 
     /// The `undo` and `finally` blocks outside any node that the failure at the end of the run has brought about.
     pub(crate) fn last_cleanups(&self) -> Vec<StepPath> {
-        // A parked run runs none, so its latest ones belong to a failure that was caught.
+        // A paused run runs none, so its latest ones belong to a failure that was caught.
         if self
             .exit_code()
-            .is_none_or(|code| code == 0 || code == RunFailureKind::Parked.exit_code())
+            .is_none_or(|code| code == 0 || code == RunFailureKind::Paused.exit_code())
         {
             return Vec::new();
         }
         let rows = self.rows().iter().rev();
-        rows.take_while(|row| row.path.is_cleanup() || !row.what.is_deed())
+        rows.take_while(|row| row.path.is_cleanup() || !row.what.is_change())
             .filter(|row| {
                 row.bodies.is_empty()
                     && row.what

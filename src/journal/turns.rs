@@ -18,7 +18,7 @@ pub(crate) struct HostTurn {
 
 impl RunHistory {
     /// Whether a body has ended for good. A rehearsal's checkpoint knows that only of those that have ended well.
-    pub(crate) fn is_through(&self, body: &StepPath) -> bool {
+    pub(crate) fn has_ended(&self, body: &StepPath) -> bool {
         self.is_over(body) || self.has_ended_well(body)
     }
 
@@ -31,10 +31,10 @@ impl RunHistory {
             };
             match &row.what {
                 What::BodyBegan if row.path == *body => began.push((body, row.order)),
-                What::BodyEnded(_) if row.path == *body && self.is_through(body) => {
+                What::BodyEnded(_) if row.path == *body && self.has_ended(body) => {
                     _ = ended.insert(body, row.order)
                 }
-                what if what.is_deed() => _ = changed.insert(body),
+                what if what.is_change() => _ = changed.insert(body),
                 _ => {}
             }
         }

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::held::seat_limit;
 use super::holder::{LONGEST, plain};
-use crate::inventory::{Inventory, NodeName};
+use crate::inventory::{Inventory, NodeName, PAUSED};
 use crate::library::{LOCK_MARK, file_name};
 use crate::transport::{Purpose, Request, Transport};
 use crate::value::{CommandLine, quote};
@@ -136,6 +136,7 @@ impl Notice {
             finished,
             ..
         } = self;
+        let state = if state == PAUSED { "paused" } else { state };
         let part = |before: &str, text: &str| {
             if text.is_empty() {
                 String::new()

@@ -44,7 +44,7 @@ pub enum NodeState {
     Failed,
     /// It cannot be told, or it was in hand when the run broke off.
     Unknown,
-    /// The run parked or was interrupted on it, and the outcome of each step is known.
+    /// The run paused or was interrupted on it, and the outcome of each step is known.
     Begun,
     /// It was never begun.
     NotReached,

@@ -50,7 +50,7 @@ impl RunError {
 
 impl Diagnostic for RunError {
     fn code<'a>(&'a self) -> Option<Box<dyn std::fmt::Display + 'a>> {
-        Some(Box::new(format!("run::{}", self.kind.word())))
+        Some(Box::new(format!("run::{}", self.kind.key())))
     }
 
     fn help<'a>(&'a self) -> Option<Box<dyn std::fmt::Display + 'a>> {

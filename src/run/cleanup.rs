@@ -24,7 +24,7 @@ pub(super) type Cleanups = RefCell<Vec<Cleanup>>;
 
 /// What a run of `take-out` or `put-back` remembers.
 #[derive(Default)]
-pub(super) struct ErrandState {
+pub(super) struct AbsenceState {
     /// The `undo` and `finally` blocks of the modules' verbs.
     pub cleanups: Cleanups,
     /// Whether the host is dead or out already, so that its alerts say nothing new.
@@ -220,7 +220,7 @@ impl Executor<'_> {
         lasting: Lasting,
     ) -> StepOutcome {
         // `put-back` finds the cleanups of `take-out` by their order, so none may be added.
-        let may_last = !has_failed(&outcome) && !std::ptr::eq(outer, &raw const self.errand.cleanups);
+        let may_last = !has_failed(&outcome) && !std::ptr::eq(outer, &raw const self.absence.cleanups);
         let lasting = if may_last {
             take_lasting(self.plan, &mut own, lasting)
         } else {
@@ -240,13 +240,13 @@ impl Executor<'_> {
         outcome
     }
 
-    /// Whether every cleanup stays owed. A parked run is to be resumed, and nothing is reverted beside a command that may
+    /// Whether every cleanup stays owed. A paused run is to be resumed, and nothing is reverted beside a command that may
     /// still run, unless a person has asked for that.
     pub(super) fn must_wait(&self, outcome: &StepOutcome) -> bool {
         let Err(Interrupt::RunFailure(failure)) = outcome else {
             return false;
         };
-        failure.kind == RunFailureKind::Parked
+        failure.kind == RunFailureKind::Paused
             || (failure.kind == RunFailureKind::Unknown && self.decided.get() != Some(Decision::Undo))
     }
 

@@ -381,7 +381,7 @@ fn is_skip(step: &Step) -> bool {
     matches!(step.kind, StepKind::Simple(SimpleWord::Skip, _))
 }
 
-/// `try` and `retry` catch what failed; not what is unknown, declined, parked or interrupted.
+/// `try` and `retry` catch what failed; not what is unknown, declined, paused or interrupted.
 fn is_caught(kind: RunFailureKind) -> bool {
     matches!(
         kind,

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
+use super::absence::AbsenceStore;
 use super::callers::Callers;
-use super::errand::AbsenceStore;
-use crate::inventory::{Errand, NodeName, NodeSet};
-use crate::journal::Parking;
+use crate::inventory::{AbsenceCommand, NodeName, NodeSet};
+use crate::journal::Pausing;
 use crate::transport::{Simulation, Terminal};
 
 /// Who writes the records of a run.
@@ -26,9 +26,9 @@ pub(crate) struct Author {
 
 #[derive(Default)]
 pub(crate) struct RunEnvironment {
-    pub parking: RefCell<Parking>,
-    /// Whether the run has parked between two hosts.
-    pub has_parked: Cell<bool>,
+    pub pausing: RefCell<Pausing>,
+    /// Whether the run has paused between two hosts.
+    pub has_paused: Cell<bool>,
     /// Which lines of the runbook have led to the failures of the run.
     pub callers: RefCell<Callers>,
     /// The hosts that the run has silenced.
@@ -47,7 +47,7 @@ pub(crate) struct RunEnvironment {
     pub looked_at: Mutex<BTreeSet<NodeName>>,
     /// How long any wait may take, where a look must not hold up the repair.
     pub patience: Option<Duration>,
-    pub errand: OnceCell<Errand>,
+    pub absence_command: OnceCell<AbsenceCommand>,
     /// `--degraded-lock`
     pub is_degraded: Cell<bool>,
     /// The hosts of `quorate on --act`.

@@ -7,11 +7,11 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use tokio::sync::Mutex;
 
+use super::absence::OutState;
 use super::change::HostChange;
-use super::cleanup::{Cleanups, Due, ErrandState};
+use super::cleanup::{AbsenceState, Cleanups, Due};
 use super::command_effects::CommandEffects;
 use super::decide::Next;
-use super::errand::OutState;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::reading::Reading;
 use super::resume::Resume;
@@ -64,7 +64,7 @@ pub(super) struct Executor<'w> {
     /// What facts have come to before.
     pub memo: Rc<Memo>,
     pub reading: Reading,
-    pub errand: ErrandState,
+    pub absence: AbsenceState,
     pub out: OutState,
     /// Steps that need not be gone over.
     pub cursor: Option<CacheCursor<'w>>,
@@ -101,12 +101,12 @@ impl<'w> Executor<'w> {
             resume: Resume::default(),
             unguarded: RefCell::default(),
             began: io.clock.now(),
-            pace: Pace::new(environment.parking.borrow().time_left()),
+            pace: Pace::new(environment.pausing.borrow().time_left()),
             noted: RefCell::default(),
             to_recover: RecoveryState::default(),
             memo: options.memo.clone().unwrap_or_default(),
             reading: Reading::default(),
-            errand: ErrandState::default(),
+            absence: AbsenceState::default(),
             out: OutState::default(),
             cursor: None,
             is_runbook: false,

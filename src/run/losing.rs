@@ -1,11 +1,11 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use super::absence::AbsenceRun;
 use super::act::{Act, CompletionCheck};
 use super::change::HostChange;
 use super::change::pools::Return;
 use super::cleanup::{Cleanups, Lasting};
-use super::errand::HostErrand;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
@@ -33,8 +33,9 @@ impl Executor<'_> {
         cleanups: &Cleanups,
     ) -> StepOutcome {
         let node = self.current_node(context)?.clone();
-        if let Some(errand) = HostErrand::of(self, context).filter(|_| !self.errand.has_begun.replace(true)) {
-            return Box::pin(errand.carry_out(services, body)).await;
+        if let Some(absence) = AbsenceRun::of(self, context).filter(|_| !self.absence.has_begun.replace(true))
+        {
+            return Box::pin(absence.carry_out(services, body)).await;
         }
         let target = match self.plan.implied_services(services) {
             Some(implied) => {
@@ -119,10 +120,10 @@ impl Executor<'_> {
 
     /// What a host is owed is recorded before the change.
     pub(super) async fn store_owed(&self, context: &ExecutionContext, cleanups: &Cleanups) -> StepOutcome {
-        if std::ptr::eq(cleanups, &raw const self.errand.cleanups)
-            && let Some(errand) = HostErrand::of(self, context)
+        if std::ptr::eq(cleanups, &raw const self.absence.cleanups)
+            && let Some(absence) = AbsenceRun::of(self, context)
         {
-            Box::pin(errand.save(LEAVING, None)).await?;
+            Box::pin(absence.save(LEAVING, None)).await?;
         }
         if !context.taken_out.is_empty() {
             Box::pin(self.records().note_blocks(context, cleanups)).await;

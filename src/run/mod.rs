@@ -14,6 +14,7 @@
 //! 4. `StateComparison::measuring`: a resume measures, so it stops nothing meanwhile;
 //! 5. `Executor::dependents_lock`.
 
+mod absence;
 mod act;
 mod assumed;
 mod callers;
@@ -24,7 +25,6 @@ mod command_effects;
 mod control;
 mod decide;
 mod environment;
-mod errand;
 mod evaluation_cache;
 mod execution_context;
 mod executor;
@@ -62,10 +62,10 @@ mod verb;
 mod wait;
 mod way_back;
 
+pub(crate) use absence::look_first;
 pub use cluster_status::survey;
 pub(crate) use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status_in};
 pub(crate) use environment::{Author, RunEnvironment};
-pub(crate) use errand::look_first;
 pub(crate) use evaluation_cache::EvaluationCache;
 pub(crate) use gate::comparison::HOST_DIFFERS;
 pub(crate) use gate::crash_watch::CRASH_LOOP;

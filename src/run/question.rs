@@ -37,7 +37,7 @@ impl Executor<'_> {
         let said = match &answer {
             Answer::Yes => "yes",
             Answer::No => "no",
-            Answer::Park => "later",
+            Answer::Later => "later",
             Answer::CouldNot(_) => "it could not be done",
             Answer::Nobody => NOBODY,
         };
@@ -65,9 +65,9 @@ impl Executor<'_> {
         match answer {
             Answer::Yes => Ok(()),
             Answer::No => interrupt(RunFailureKind::Declined, messages::answered_no(&headline)),
-            Answer::Park => {
+            Answer::Later => {
                 let help = messages::rest_to_do();
-                interrupt(RunFailureKind::Parked, format!("parked: {}", question.text))
+                interrupt(RunFailureKind::Paused, format!("paused: {}", question.text))
                     .map_err(|interrupt| interrupt.with_help(help))
             }
             Answer::CouldNot(why) => interrupt(

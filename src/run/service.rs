@@ -458,7 +458,7 @@ impl<'w> Services<'_, 'w> {
             Err(refusal) => return Err(refusal.into()),
         };
         let sent = self.send_service_command(context, target, action).await;
-        if !was_away && matches!(&sent, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Parked) {
+        if !was_away && matches!(&sent, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Paused) {
             self.run.gate().withdraw(node, target);
         }
         if sent.as_ref().is_err_and(|it| !surely_did_not_run(it)) && (has_run || checks.is_none()) {
@@ -548,7 +548,7 @@ impl<'w> Services<'_, 'w> {
 
 /// Whether a command was never begun: what it would have stopped still runs.
 pub(super) fn surely_did_not_run(interrupt: &Interrupt) -> bool {
-    matches!(interrupt, Interrupt::RunFailure(failure) if matches!(failure.kind, RunFailureKind::Unreachable | RunFailureKind::Parked))
+    matches!(interrupt, Interrupt::RunFailure(failure) if matches!(failure.kind, RunFailureKind::Unreachable | RunFailureKind::Paused))
 }
 
 fn said(reply: &Reply) -> String {

@@ -341,8 +341,8 @@ pub enum Answer {
     Yes,
     /// No.
     No,
-    /// Later: the run is parked at a manual step.
-    Park,
+    /// Later: the run is paused at a manual step.
+    Later,
     /// It was tried and could not be done, and why.
     CouldNot(String),
     /// Nobody is there to answer.

@@ -8,7 +8,7 @@ use crate::syntax::{Block, Statement};
 
 /// What a body does first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Deed {
+pub(super) enum Effect {
     Asks,
     Acts,
     Nothing,
@@ -34,7 +34,7 @@ impl SafetyAnalysis<'_, '_> {
                 });
             }
         } else if !state.is_confirmed
-            && self.first_deed(&verb.body, &verb.module, 0) != Deed::Asks
+            && self.first_effect(&verb.body, &verb.module, 0) != Effect::Asks
             && self.reported.insert(at)
         {
             self.findings.push(SafetyError::Unconfirmed {
@@ -45,19 +45,21 @@ impl SafetyAnalysis<'_, '_> {
     }
 
     /// What a body does first: asks somebody, or acts.
-    pub(super) fn first_deed(&self, body: &Block, module: &str, depth: usize) -> Deed {
+    pub(super) fn first_effect(&self, body: &Block, module: &str, depth: usize) -> Effect {
         for statement in body {
-            let deed = match &statement.node {
-                Statement::Require { .. } | Statement::Wait { .. } | Statement::Confirm { .. } => Deed::Asks,
-                Statement::Losing { .. } | Statement::Outage { .. } => Deed::Asks,
-                Statement::Command(call) if call.acts => Deed::Acts,
-                Statement::Service(_) | Statement::Reboot(_) | Statement::Leave { .. } => Deed::Acts,
-                Statement::On(on) => self.first_deed(&on.body, module, depth),
+            let effect = match &statement.node {
+                Statement::Require { .. } | Statement::Wait { .. } | Statement::Confirm { .. } => {
+                    Effect::Asks
+                }
+                Statement::Losing { .. } | Statement::Outage { .. } => Effect::Asks,
+                Statement::Command(call) if call.acts => Effect::Acts,
+                Statement::Service(_) | Statement::Reboot(_) | Statement::Leave { .. } => Effect::Acts,
+                Statement::On(on) => self.first_effect(&on.body, module, depth),
                 Statement::Locally(body) | Statement::Within { body, .. } | Statement::For { body, .. } => {
-                    self.first_deed(body, module, depth)
+                    self.first_effect(body, module, depth)
                 }
                 Statement::Try { body, .. } | Statement::Retry { body, .. } => {
-                    self.first_deed(body, module, depth)
+                    self.first_effect(body, module, depth)
                 }
                 Statement::If {
                     condition,
@@ -65,22 +67,22 @@ impl SafetyAnalysis<'_, '_> {
                     otherwise,
                 } => {
                     let one = match holds_guard(&condition.node) {
-                        true => Deed::Asks,
-                        false => self.first_deed(body, module, depth),
+                        true => Effect::Asks,
+                        false => self.first_effect(body, module, depth),
                     };
                     let two = otherwise
                         .as_ref()
-                        .map_or(Deed::Nothing, |block| self.first_deed(block, module, depth));
+                        .map_or(Effect::Nothing, |block| self.first_effect(block, module, depth));
                     match (one, two) {
-                        (Deed::Acts, _) | (_, Deed::Acts) => Deed::Acts,
-                        (Deed::Asks, Deed::Asks) => Deed::Asks,
-                        _ => Deed::Nothing,
+                        (Effect::Acts, _) | (_, Effect::Acts) => Effect::Acts,
+                        (Effect::Asks, Effect::Asks) => Effect::Asks,
+                        _ => Effect::Nothing,
                     }
                 }
                 Statement::Verb(call) if depth < 20 => {
                     match find(&self.declared.verbs, module, &call.name.node) {
-                        Some(entry) => self.first_deed(&entry.item.body, &entry.module, depth + 1),
-                        None => Deed::Nothing,
+                        Some(entry) => self.first_effect(&entry.item.body, &entry.module, depth + 1),
+                        None => Effect::Nothing,
                     }
                 }
                 Statement::Verb(_)
@@ -97,12 +99,12 @@ impl SafetyAnalysis<'_, '_> {
                 | Statement::UndoWithCaller
                 | Statement::Membership { .. }
                 | Statement::DoneWhen(_)
-                | Statement::Value(_) => Deed::Nothing,
+                | Statement::Value(_) => Effect::Nothing,
             };
-            if deed != Deed::Nothing {
-                return deed;
+            if effect != Effect::Nothing {
+                return effect;
             }
         }
-        Deed::Nothing
+        Effect::Nothing
     }
 }

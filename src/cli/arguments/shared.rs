@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 use clap::{Args, ValueEnum};
 
 use crate::driver::{ConnectionOptions, LockOptions, read_until};
-use crate::journal::Parking;
+use crate::journal::Pausing;
 use crate::project::{InventoryChoice, Project, ProjectError};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -159,8 +159,8 @@ pub(in crate::cli) struct WindowFlags {
 }
 
 impl WindowFlags {
-    pub fn parking(&self) -> Parking {
-        Parking {
+    pub fn pausing(&self) -> Pausing {
+        Pausing {
             after_hosts: self.stop_after.map(|count| count as usize),
             until: self.until.clone(),
             pause_file: None,

@@ -301,10 +301,10 @@ impl SessionIo {
     }
 
     /// Waits for something that a person does at a node.
-    pub fn wait_for<T>(&self, deed: impl Future<Output = T>) -> T {
+    pub fn wait_for<T>(&self, work: impl Future<Output = T>) -> T {
         match &self.cluster {
-            Cluster::Simulated(cluster, _) => cluster.block_on(deed),
-            Cluster::Real(..) => self.runtime.block_on(deed),
+            Cluster::Simulated(cluster, _) => cluster.block_on(work),
+            Cluster::Real(..) => self.runtime.block_on(work),
         }
     }
 

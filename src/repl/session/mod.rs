@@ -307,8 +307,8 @@ impl Session {
     }
 
     /// Waits for something that a person does at a node.
-    pub fn wait_for<T>(&self, deed: impl Future<Output = T>) -> T {
-        self.io.wait_for(deed)
+    pub fn wait_for<T>(&self, work: impl Future<Output = T>) -> T {
+        self.io.wait_for(work)
     }
 
     /// What a simulated cluster did not know since it was asked last, and took for done.

@@ -56,7 +56,7 @@ impl HistoryRow {
             dry_run: false,
             is_session: opening.is_session,
             runbook: name_runbook(&opening.title, &opening.script),
-            ended: account.state.words().to_owned(),
+            ended: account.state.key().to_owned(),
             exit_code: match account.state {
                 RunState::Ended { exit_code, .. } => Some(exit_code),
                 RunState::Alive | RunState::BrokenOff => None,
@@ -152,7 +152,7 @@ const COLUMNS: [Column; 8] = [
     Column::of("RUNBOOK", HistoryRow::describe_runbook),
     Column {
         paint: paint_ending,
-        ..Column::of("ENDED", |row| row.ended.clone())
+        ..Column::of("ENDED", |row| row.state.words().to_owned())
     },
     Column::of_number("TOOK", HistoryRow::write_took),
     Column::of_number("NODES", |row| row.node_count.to_string()),
@@ -204,7 +204,7 @@ fn paint_ending(row: &HistoryRow, word: &str, paint: Paint) -> String {
         RunState::Ended { exit_code: 0, .. } => paint.good(word),
         RunState::Alive => paint.notable(word),
         RunState::Ended { exit_code, .. } => match RunFailureKind::of_exit_code(*exit_code) {
-            RunFailureKind::Parked | RunFailureKind::Declined => paint.notable(word),
+            RunFailureKind::Paused | RunFailureKind::Declined => paint.notable(word),
             _ => paint.bad(word),
         },
         RunState::BrokenOff => paint.bad(word),

@@ -338,7 +338,7 @@ pub(super) fn open_matters(account: &Account) -> Vec<(&'static str, String)> {
     if let (
         RunState::Ended { .. },
         Some(RunFailure {
-            kind: RunFailureKind::Parked,
+            kind: RunFailureKind::Paused,
             message,
             node,
             ..
@@ -346,7 +346,7 @@ pub(super) fn open_matters(account: &Account) -> Vec<(&'static str, String)> {
     ) = (&account.state, &ledger.failure)
     {
         let on = on_node(node.as_ref().map(NodeName::as_str));
-        open.push(("parked", format!("{message}{on}")));
+        open.push(("paused", format!("{message}{on}")));
     }
     for owed in &ledger.owed {
         let commands = owed.commands.iter();

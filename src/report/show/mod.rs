@@ -59,8 +59,8 @@ pub fn write_html(account: &Account) -> String {
 /// What became of a run, in JSON.
 fn write_state(state: &RunState) -> Value {
     match state {
-        RunState::Ended { exit_code, words } => {
-            json!({ "state": "ended", "exit_code": exit_code, "words": words })
+        RunState::Ended { exit_code, .. } => {
+            json!({ "state": "ended", "exit_code": exit_code, "words": state.key() })
         }
         RunState::Alive => json!({ "state": "alive", "words": state.words() }),
         RunState::BrokenOff => json!({ "state": "broken_off", "words": state.words() }),

@@ -469,7 +469,7 @@ pub(super) fn name_result(result: &StepResult) -> &'static str {
 
 fn tone_of(failure: &RunFailure) -> Tone {
     match failure.kind {
-        RunFailureKind::Unknown | RunFailureKind::Parked | RunFailureKind::Declined => Tone::Notable,
+        RunFailureKind::Unknown | RunFailureKind::Paused | RunFailureKind::Declined => Tone::Notable,
         _ => Tone::Bad,
     }
 }

@@ -31,7 +31,7 @@ impl HostChange<'_, '_> {
         let (run, context) = (self.run, self.context);
         let is_outermost = context.path.bodies().count() == 1 && !context.is_cleanup && !context.is_hook;
         let applies =
-            is_outermost && run.environment.errand.get().is_none() && on.body.iter().any(Step::acts);
+            is_outermost && run.environment.absence_command.get().is_none() && on.body.iter().any(Step::acts);
         if applies
             && context.left_out.is_none()
             && let Some(there) = run.place_of_checks(context, ADMISSION)

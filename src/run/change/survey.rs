@@ -29,7 +29,10 @@ pub(in crate::run) async fn survey(
     let is_outermost = context.node().is_none() && !context.is_cleanup && !context.is_hook;
     let has_begun =
         run.is_history(context) || run.resume.past().is_some_and(|it| it.has_reached(&context.path));
-    if !is_outermost || has_begun || run.environment.errand.get().is_some() || !on.body.iter().any(Step::acts)
+    if !is_outermost
+        || has_begun
+        || run.environment.absence_command.get().is_some()
+        || !on.body.iter().any(Step::acts)
     {
         return Ok(());
     }

@@ -19,7 +19,10 @@ impl Absent<'_, '_> {
             return hosts;
         }
         let shared = self.0.environment;
-        let (own, absences) = (shared.errand.get().map(|it| it.host()), shared.absences.borrow());
+        let (own, absences) = (
+            shared.absence_command.get().map(|it| it.host()),
+            shared.absences.borrow(),
+        );
         let hosts = absences.taken_out().map(Absence::node);
         hosts.filter(|it| own.as_ref() != Some(it)).collect()
     }

@@ -267,7 +267,7 @@ impl<'c, 'w> Comparison<'c, 'w> {
             let help = format!(
                 "repair {}, then {}; {}{}",
                 self.node,
-                if self.run.errand.has_begun.get() {
+                if self.run.absence.has_begun.get() {
                     "try again"
                 } else {
                     "resume the run"

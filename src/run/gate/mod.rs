@@ -30,7 +30,7 @@
 //! 11. No further host goes down, and the run does not succeed, if a unit that it restarted has not stayed up: `crash_watch`.
 //! 12. A reboot waits for the programs that block a shutdown: `inhibitors`.
 //! 13. A command that has restarted or ended something on one host counts as a restart on the others: `host_watch`.
-//! 14. While another run's host is out and unhealthy, only that host may go down: `errand/left.rs`.
+//! 14. While another run's host is out and unhealthy, only that host may go down: `absence/left.rs`.
 //! 15. After any other change, the first host of an `on` is compared, too: `host_watch`.
 //! 16. A run does not succeed if a compared host keeps a fault that would show only later: `flaws`.
 //!

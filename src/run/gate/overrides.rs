@@ -60,7 +60,7 @@ impl Executor<'_> {
         message: String,
         help: Option<String>,
     ) -> Result<(), Interrupt> {
-        if name == crate::check::conventions::READY_TO_LEAVE && self.errand.is_down.get() {
+        if name == crate::check::conventions::READY_TO_LEAVE && self.absence.is_down.get() {
             return Ok(());
         }
         if let Some(allowed) = Overrides(&self.options.overrides).find(name, context.node()) {

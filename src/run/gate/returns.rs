@@ -151,7 +151,7 @@ impl Gate<'_, '_> {
         self.watch().add_failed_service(context, target).await;
         let message = messages::down_after_losing(&target.name(), &node);
         let help = match self.run.state.borrow().stopped.has_any_of(target, node) {
-            _ if self.run.errand.has_begun.get() => format!("start {} on {node}", target.name()),
+            _ if self.run.absence.has_begun.get() => format!("start {} on {node}", target.name()),
             true => messages::start_inside_losing(&target.name()),
             false => messages::start_and_resume(&target.name(), node),
         };

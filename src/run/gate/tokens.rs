@@ -138,7 +138,8 @@ impl Gate<'_, '_> {
             is_noticed: false,
         };
         // The record of `take-out` outlasts the run, so its summary must not list the host as left behind.
-        if self.run.state.borrow_mut().gate.tokens.take(token) && self.run.environment.errand.get().is_none()
+        if self.run.state.borrow_mut().gate.tokens.take(token)
+            && self.run.environment.absence_command.get().is_none()
         {
             let (away, members) = (
                 self.tokens_of(target).len(),

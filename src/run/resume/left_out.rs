@@ -28,14 +28,14 @@ impl Executor<'_> {
 
     /// Ends the block of such a host once the journal has no more changes of it.
     ///
-    /// It ends as parked, because nothing catches that and no `undo` or `finally` runs after it.
+    /// It ends as paused, because nothing catches that and no `undo` or `finally` runs after it.
     pub(in crate::run) fn leave_out(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         let Some((body, replay)) = context.left_out.as_ref().zip(self.resume.replay) else {
             return Ok(());
         };
         match replay.has_changes_left(body) {
             true => Ok(()),
-            false => Err(context.fail(RunFailureKind::Parked, LEFT_OUT)),
+            false => Err(context.fail(RunFailureKind::Paused, LEFT_OUT)),
         }
     }
 
@@ -89,7 +89,7 @@ impl Executor<'_> {
         match answer {
             Answer::Yes => Ok(()),
             Answer::No if !self.is_stopping(context) => Err(skipped),
-            _ => Err(context.fail(RunFailureKind::Parked, found).with_help(format!(
+            _ => Err(context.fail(RunFailureKind::Paused, found).with_help(format!(
                 "resume with --answer {INCLUDE_SKIPPED}=yes, or with --skip {node}"
             ))),
         }

@@ -278,7 +278,7 @@ impl OpeningGuards<'_, '_> {
             return;
         };
         let is_own = match failure.kind {
-            RunFailureKind::Parked | RunFailureKind::Interrupted | RunFailureKind::Declined => true,
+            RunFailureKind::Paused | RunFailureKind::Interrupted | RunFailureKind::Declined => true,
             RunFailureKind::Locked => return,
             _ => !self.run.state.borrow().stopped.in_order().is_empty(),
         };

@@ -289,7 +289,7 @@ impl<'e> RepeatedBlock<'e, '_> {
         let mut there = context.catching();
         (there.path, there.deadline) = (context.path.comparing(), None);
         let asked = Box::pin(self.0.reconciler().ask_about(&there, difference)).await;
-        self.0.reconciler().park_at_difference(asked.map(drop))
+        self.0.reconciler().pause_at_difference(asked.map(drop))
     }
 }
 

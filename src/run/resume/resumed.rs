@@ -133,10 +133,10 @@ impl Reconciler<'_, '_> {
             };
             if let Some(found) = found {
                 let asked = Box::pin(self.ask_about_repeating(context, self.run.masked(found))).await;
-                self.park_at_difference(asked)?;
+                self.pause_at_difference(asked)?;
             }
             let compared = Box::pin(self.compare(context, effect, progress)).await;
-            self.park_at_difference(compared)?;
+            self.pause_at_difference(compared)?;
         }
         comparison.has_changed.set(true);
         Ok(())
@@ -156,7 +156,7 @@ impl Reconciler<'_, '_> {
         let help = "start a new run, or resume with the previous inventory and runbook; to run the step anyway, pass --answer resend-step=yes";
         let refuse = |_| {
             there
-                .fail(RunFailureKind::Parked, found)
+                .fail(RunFailureKind::Paused, found)
                 .with_help(help.to_owned())
         };
         self.run.question(&there, question).await.map_err(refuse)
@@ -190,17 +190,17 @@ impl Reconciler<'_, '_> {
                 false => Ok(()),
             }
         });
-        self.park_at_difference(compared.await)
+        self.pause_at_difference(compared.await)
     }
 
-    /// Nothing catches a parked run, and no `undo` of it works on a cluster that has changed.
-    pub(in crate::run) fn park_at_difference(
+    /// Nothing catches a paused run, and no `undo` of it works on a cluster that has changed.
+    pub(in crate::run) fn pause_at_difference(
         &self,
         compared: Result<(), Interrupt>,
     ) -> Result<(), Interrupt> {
         let mut difference = self.run.resume.comparison.difference.borrow_mut();
         if let Err(Interrupt::RunFailure(mut failure)) = compared {
-            failure.kind = RunFailureKind::Parked;
+            failure.kind = RunFailureKind::Paused;
             difference.get_or_insert(*failure);
         }
         difference
@@ -222,7 +222,7 @@ impl Reconciler<'_, '_> {
         };
         {
             let _turn = unconstrained(self.run.resume.comparison.measuring.lock()).await;
-            self.park_at_difference(Ok(()))?;
+            self.pause_at_difference(Ok(()))?;
             self.compare_running(context, starts).await?;
             // No guard of the runbook may keep the run from bringing back what it has taken down.
             let is_repair = starts
@@ -250,7 +250,7 @@ impl Reconciler<'_, '_> {
 
     async fn compare_stopped(&self, context: &ExecutionContext, progress: Progress) -> Result<(), Interrupt> {
         let _turn = unconstrained(self.run.resume.comparison.stopping.lock()).await;
-        self.park_at_difference(Ok(()))?;
+        self.pause_at_difference(Ok(()))?;
         while let Some(one) = self.next_stopped() {
             self.restore_stop(context, &one, progress).await?;
             self.run

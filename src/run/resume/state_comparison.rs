@@ -41,7 +41,7 @@ pub(crate) const RESUME_QUESTIONS: [&str; 6] = [
 pub(in crate::run) struct StateComparison {
     /// Whether people may have changed the cluster: the run was interrupted, or has waited at a failure.
     pub is_due: Cell<bool>,
-    /// The difference that has parked the run.
+    /// The difference that has paused the run.
     pub difference: RefCell<Option<RunFailure>>,
     /// Other nodes wait here while one measures. A hook may wait while it holds the critical section, so nothing
     /// is stopped under this lock.

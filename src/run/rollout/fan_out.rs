@@ -468,10 +468,12 @@ impl Executor<'_> {
                     tally.failures.push(interrupted(context));
                     break;
                 }
-                match self.reason_to_park(context, &node) {
+                match self.reason_to_pause(context, &node) {
                     Some(_) if !in_hand.is_empty() => break,
-                    Some(reason) if self.may_park() => {
-                        return tally.failures.push(self.park(context, &node, &reason).await);
+                    Some(reason) if self.may_pause() => {
+                        return tally
+                            .failures
+                            .push(self.pause_before(context, &node, &reason).await);
                     }
                     _ => self.count_start(context, &node),
                 }
@@ -540,10 +542,10 @@ impl Executor<'_> {
             values.sort_by(|left, right| left.0.cmp(&right.0));
             return Ok(gather(values));
         }
-        // Failures that are tolerated must not turn a park into a failure, with its undos.
-        let parked = failures.iter().position(|it| it.kind == RunFailureKind::Parked);
-        let parked = parked.map(|index| failures[index].clone());
-        failures.retain(|it| it.kind != RunFailureKind::Parked);
+        // Failures that are tolerated must not turn a pause into a failure, with its undos.
+        let paused = failures.iter().position(|it| it.kind == RunFailureKind::Paused);
+        let paused = paused.map(|index| failures[index].clone());
+        failures.retain(|it| it.kind != RunFailureKind::Paused);
         let tolerated = Tally {
             failures: failures.clone(),
             has_common_failure: tally.has_common_failure,
@@ -554,7 +556,7 @@ impl Executor<'_> {
                 let (place, by) = (context.place(), CaughtBy::Tolerated);
                 self.record(EventKind::Caught { place, by, failure });
             }
-            return parked.map_or(Ok(gather(tally.values)), |it| {
+            return paused.map_or(Ok(gather(tally.values)), |it| {
                 Err(Interrupt::RunFailure(Box::new(it)))
             });
         }

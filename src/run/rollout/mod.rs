@@ -1,4 +1,4 @@
-//! Takes the hosts of an `on` in turn: their order, how many work at once, and where a run parks.
+//! Takes the hosts of an `on` in turn: their order, how many work at once, and where a run pauses.
 
 pub(super) mod admission;
 mod canary;
@@ -6,7 +6,7 @@ mod fan_out;
 mod node_body;
 pub(super) mod node_order;
 pub(super) mod pace;
-mod parking;
+mod pausing;
 mod scheduler;
 
 use std::cell::RefCell;
@@ -23,7 +23,7 @@ pub(super) struct Turn {
     pub at_work: NodeSet,
     /// Whether `as budgets allow` has counted this host as away already, and nothing else takes hosts down meanwhile.
     pub is_admitted: bool,
-    /// Whether the run may park before the hosts of the current `on`.
+    /// Whether the run may pause before the hosts of the current `on`.
     is_rollout: bool,
     /// Whether the current `on` has no other host.
     pub is_only_host: bool,

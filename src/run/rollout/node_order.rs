@@ -228,7 +228,7 @@ impl Executor<'_> {
                 effect: "to finish this host first, or move its role to another host before you resume",
             };
             self.reconciler()
-                .park_at_difference(self.reconciler().ask_about(&there, difference).await.map(drop))?;
+                .pause_at_difference(self.reconciler().ask_about(&there, difference).await.map(drop))?;
         }
         Ok(())
     }

@@ -89,7 +89,7 @@ impl Executor<'_> {
             self.resume
                 .past()
                 .into_iter()
-                .any(|past| past.aftermath.begun.contains(&body) && !past.is_through(&body))
+                .any(|past| past.aftermath.begun.contains(&body) && !past.has_ended(&body))
         };
         let turns = self
             .resume
@@ -203,12 +203,12 @@ impl Scheduler<'_, '_> {
             self.tally.failures.push(interrupted(context));
             return false;
         }
-        match executor.reason_to_park(context, next) {
+        match executor.reason_to_pause(context, next) {
             Some(_) if !self.queue.busy.is_empty() => false,
-            Some(reason) if executor.may_park() => {
+            Some(reason) if executor.may_pause() => {
                 self.tally
                     .failures
-                    .push(executor.park(context, next, &reason).await);
+                    .push(executor.pause_before(context, next, &reason).await);
                 false
             }
             _ => true,
@@ -453,9 +453,9 @@ impl Scheduler<'_, '_> {
         self.silent.insert_all(silent);
         for node in choice.chosen {
             // A host may have failed, or the time run out, during the look.
-            let parks = executor.reason_to_park(context, &node).is_some()
-                && (executor.may_park() || !self.queue.busy.is_empty());
-            if parks || self.tally.is_closed(self.options) || executor.is_stopping(context) {
+            let pauses = executor.reason_to_pause(context, &node).is_some()
+                && (executor.may_pause() || !self.queue.busy.is_empty());
+            if pauses || self.tally.is_closed(self.options) || executor.is_stopping(context) {
                 return;
             }
             if executor.is_dry_run() {
@@ -521,7 +521,7 @@ impl Scheduler<'_, '_> {
     }
 
     /// Shows the rows that the finished hosts have given, with their times. The script could not: an `on` that fails or
-    /// parks has no value.
+    /// pauses has no value.
     fn show_finished(&self) {
         let rows = self.tally.values.iter().filter_map(|(node, value)| {
             let Value::Row(row) = value else { return None };

@@ -72,7 +72,7 @@ async fn ask_program(program: &str, question: &Question) -> Answer {
     match printed.unwrap_or_default().trim_ascii() {
         b"yes" => Answer::Yes,
         b"no" => Answer::No,
-        b"later" => Answer::Park,
+        b"later" => Answer::Later,
         _ => {
             let why = format!("QUORATE_ASK: {program} failed, or printed none of yes, no and later");
             Terminal::new(None).tell(&why);
@@ -172,7 +172,7 @@ impl Person for TerminalPerson {
         let _open = self.announce(&question.name, &question.text, question.node.as_ref());
         // Somebody is there, and did not say yes.
         let (last, counts_as) = match question.kind {
-            QuestionKind::Manual | QuestionKind::Unsettled => (Answer::Park, "later"),
+            QuestionKind::Manual | QuestionKind::Unsettled => (Answer::Later, "later"),
             _ => (Answer::No, "no"),
         };
         for attempt in 1..=ATTEMPTS {
@@ -247,7 +247,7 @@ pub fn read_answer(kind: QuestionKind, cluster: &str, line: &str) -> Option<Answ
         (QuestionKind::Unsettled, "no" | "n") => None,
         (_, "no" | "n") => Some(Answer::No),
         (QuestionKind::Manual | QuestionKind::Unsettled, "done") => Some(Answer::Yes),
-        (QuestionKind::Manual | QuestionKind::Unsettled, "later") => Some(Answer::Park),
+        (QuestionKind::Manual | QuestionKind::Unsettled, "later") => Some(Answer::Later),
         (QuestionKind::Confirm, "yes" | "y") => Some(Answer::Yes),
         (QuestionKind::Outage | QuestionKind::Irreversible, _) if typed == cluster => Some(Answer::Yes),
         _ => None,
@@ -358,7 +358,7 @@ mod tests {
             (Manual, "Done", Some(Answer::Yes)),
             (Manual, " done ", Some(Answer::Yes)),
             (Manual, "yes", None),
-            (Manual, "later", Some(Answer::Park)),
+            (Manual, "later", Some(Answer::Later)),
             (Outage, "yes", None),
             (Outage, "pcs1", Some(Answer::Yes)),
             (Irreversible, "pcs2", None),

@@ -280,7 +280,7 @@ fn many_nodes_are_told_in_few_lines() {
 }
 
 #[test]
-fn what_a_parked_run_leaves_open_is_told() {
+fn what_a_paused_run_leaves_open_is_told() {
     let mut told = run(
         "scripts/network-maintenance.runbook",
         "--sim --answer outage-1=yes",
@@ -293,15 +293,15 @@ fn what_a_parked_run_leaves_open_is_told() {
                 failure: Some(failure),
                 exit_code,
             } => {
-                failure.kind = RunFailureKind::Parked;
-                "parked at: Replace the switch".clone_into(&mut failure.message);
+                failure.kind = RunFailureKind::Paused;
+                "paused at: Replace the switch".clone_into(&mut failure.message);
                 *exit_code = 9;
             }
             _ => {}
         }
     }
     let entries = told.entries.into_iter().map(|(_, entry)| entry).collect();
-    compare("parked", &account("scripts/network-maintenance.runbook", entries));
+    compare("paused", &account("scripts/network-maintenance.runbook", entries));
 }
 
 #[test]

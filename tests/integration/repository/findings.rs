@@ -14,7 +14,7 @@ fn page() -> String {
 fn page_lists_every_ending_with_its_exit_code() {
     let page = page();
     for kind in BTreeSet::from_iter((1..=u8::MAX).map(RunFailureKind::of_exit_code)) {
-        let row = format!("| `run::{}` | {} |", kind.word(), kind.exit_code());
+        let row = format!("| `run::{}` | {} |", kind.key(), kind.exit_code());
         assert!(page.contains(&row), "missing: {row}");
     }
 }

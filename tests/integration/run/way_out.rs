@@ -44,7 +44,7 @@ stories! {
     lock_of_an_old_script_counts
     override_accepts_the_host_of_another_run
     override_continues_beside_the_host
-    parked_host_stays_out_for_its_resume
+    paused_host_stays_out_for_its_resume
     plain_command_repairs_the_host
     put_back_needs_no_record
     record_of_an_old_script_counts

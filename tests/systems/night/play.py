@@ -20,7 +20,7 @@ from .watch import Watch, wait_until
 
 # How often the operator follows a summary's advice for one command.
 ROUNDS = 4
-# Exit codes that are no refusal: an unknown outcome, a lock, a question, a parked run, a signal.
+# Exit codes that are no refusal: an unknown outcome, a lock, a question, a paused run, a signal.
 NO_REFUSAL = (6, 7, 8, 9, 129, 130, -signal.SIGKILL, -signal.SIGHUP, -signal.SIGINT)
 NOTHING_STARTED = (2, 7, 8)
 WRONG_USAGE = 2

@@ -98,7 +98,7 @@ impl CrashWatch<'_, '_> {
             };
             let is_untouched = |since: &Vec<String>| !since.iter().any(|it| watched.units.contains(it));
             watched.is_cold |=
-                self.0.errand.has_begun.get() || self.state().booted.get(node).is_some_and(is_untouched);
+                self.0.absence.has_begun.get() || self.state().booted.get(node).is_some_and(is_untouched);
             // The status of a service does not tell a new crash from an earlier one, but the count of its unit does.
             for unit in watched
                 .units

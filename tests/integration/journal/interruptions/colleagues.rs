@@ -3,7 +3,7 @@
 use super::{Cluster, OFFLINE};
 
 #[test]
-fn parked_run_shows_on_other_machines_until_it_is_done() {
+fn paused_run_shows_on_other_machines_until_it_is_done() {
     let cluster = Cluster::new(OFFLINE);
     cluster
         .quorate("run a.runbook --stop-after 2 --reason ticket-7")
@@ -13,7 +13,7 @@ fn parked_run_shows_on_other_machines_until_it_is_done() {
     for line in ["status", "run other.runbook", "run other.runbook --dry-run"] {
         cluster
             .elsewhere(line)
-            .says(&format!("by {owner}: parked"))
+            .says(&format!("by {owner}: paused"))
             .says("finished: a,b of a,b,c; reason: ticket-7");
     }
     cluster.quorate("resume --yes").ends(9);

@@ -271,7 +271,7 @@ fn report_of_a_resumed_run_keeps_its_order() {
     let ends = page
         .lines()
         .filter(|it| it.contains("the run ends") || it.contains("resumed by"));
-    let words = ["failed", "resumed", "parked", "resumed", "done"];
+    let words = ["failed", "resumed", "paused", "resumed", "done"];
     assert!(
         ends.take(5)
             .zip(words)
@@ -323,7 +323,7 @@ fn override_continues_past_the_wait_for_the_stop() {
     cluster
         .quorate("resume --override state-differs=safe --stop-after 1")
         .ends(9)
-        .says("parked before c");
+        .says("paused before c");
     cluster.quorate("resume").ends(0);
     assert_eq!(cluster.read("harm"), "work on live b\n");
 }
@@ -379,7 +379,7 @@ fn failed_reading_of_a_let_is_made_again() {
     cluster.has_done("one-a two-b three-c");
 }
 
-/// Parks the run after `a`, adds `c` to the group `pool`, and resumes.
+/// Pauses the run after `a`, adds `c` to the group `pool`, and resumes.
 fn resume_with_a_new_host(cluster: &Cluster) {
     let inventory = cluster.read("cluster.toml");
     let set_pool = |hosts| {

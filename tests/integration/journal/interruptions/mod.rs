@@ -3,7 +3,7 @@
 mod colleagues;
 mod compared;
 mod decisions;
-mod parking;
+mod pausing;
 mod random;
 
 use std::ops::Deref;

@@ -5,7 +5,7 @@ use std::process::Command;
 use super::{Cluster, OFFLINE};
 
 #[test]
-fn stop_after_parks_with_every_service_up() {
+fn stop_after_pauses_with_every_service_up() {
     let prepared = format!(r#"on web in parallel < run "true" >; {OFFLINE}; on a < run "touch end" >"#);
     let parallel = OFFLINE.replace("serially", "in parallel, at most 1 at once");
     for runbook in [OFFLINE, &prepared, &parallel] {
@@ -13,13 +13,13 @@ fn stop_after_parks_with_every_service_up() {
         cluster
             .quorate("run a.runbook --stop-after 1")
             .ends(9)
-            .says("parked before b");
+            .says("paused before b");
         cluster.has_done("work-a");
         assert!(cluster.read("notified").contains(r#""event":"parked""#));
         cluster
             .quorate("resume --stop-after 1")
             .ends(9)
-            .says("parked before c");
+            .says("paused before c");
         cluster.quorate("resume --stop-after 1").ends(0);
         cluster.has_done("work-a work-b work-c");
         cluster.quorate("show").says("done on a,b,c").lacks("unknown");
@@ -27,20 +27,20 @@ fn stop_after_parks_with_every_service_up() {
 }
 
 #[test]
-fn run_never_parks_while_a_service_is_stopped() {
+fn run_never_pauses_while_a_service_is_stopped() {
     let cluster = Cluster::new(
         r#"on a < stop kv >; on b + c < run "sh ctl online $node x" >; on a < start kv >; on b < restart kv >"#,
     );
     cluster
         .quorate("run a.runbook --stop-after 1")
         .ends(9)
-        .says("parked before b");
+        .says("paused before b");
     assert!(!cluster.is_stopped("a"));
     cluster.has_done("x-b x-c");
 }
 
 #[test]
-fn tolerated_failure_does_not_turn_a_park_into_a_failure() {
+fn tolerated_failure_does_not_turn_a_pause_into_a_failure() {
     let cluster = Cluster::new(r#"on web serially, tolerating 1 < run "sh ctl online $node x" >"#);
     cluster.write("fail-online-a", "");
     cluster.quorate("run a.runbook --stop-after 2").ends(9);
@@ -48,7 +48,7 @@ fn tolerated_failure_does_not_turn_a_park_into_a_failure() {
 }
 
 #[test]
-fn pause_parks_after_the_current_host() {
+fn pause_pauses_after_the_current_host() {
     let cluster = Cluster::new(OFFLINE);
     let program = cluster.command(&[]).get_program().to_string_lossy().into_owned();
     cluster.write("after-stop-a", &format!("'{program}' pause --reason lunch"));
@@ -80,7 +80,7 @@ fn until_starts_no_host_that_would_end_later() {
         String::from_utf8_lossy(&date.stdout).trim(),
     ]);
     let told = crate::journal::Told(command.env("TZ", "XYZ-5").output().expect("it runs"));
-    told.ends(9).says("parked before node3").says("XYZ");
+    told.ends(9).says("paused before node3").says("XYZ");
 }
 
 #[test]

@@ -26,7 +26,7 @@ use super::gate::overrides::TAKEN_OUT;
 use super::progress::{Look, Progress};
 use crate::check::VerbDefinition;
 use crate::check::conventions::{ON_LEAVE_POOLS, ON_PUT_BACK, is_called_by_name};
-use crate::inventory::{Absence, Errand, LEAVING, NodeName, OUT, UNKNOWN};
+use crate::inventory::{Absence, AbsenceCommand, LEAVING, NodeName, OUT, UNKNOWN};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::RestartedUnit;
 use crate::lock::AbsenceBoard;
@@ -41,21 +41,21 @@ pub(crate) use store::AbsenceStore;
 /// How long `put-back` waits for a host that may be booting.
 const BOOT_PATIENCE: Duration = Duration::from_secs(30);
 
-pub(super) struct HostErrand<'c, 'w> {
+pub(super) struct AbsenceRun<'c, 'w> {
     run: &'c Executor<'w>,
     context: &'c ExecutionContext,
-    errand: &'c Errand,
+    absence: &'c AbsenceCommand,
     node: NodeName,
 }
 
-impl<'c, 'w> HostErrand<'c, 'w> {
+impl<'c, 'w> AbsenceRun<'c, 'w> {
     pub fn of(run: &'c Executor<'w>, context: &'c ExecutionContext) -> Option<Self> {
-        let errand = run.environment.errand.get()?;
-        let node = errand.host();
-        Some(HostErrand {
+        let absence = run.environment.absence_command.get()?;
+        let node = absence.host();
+        Some(AbsenceRun {
             run,
             context,
-            errand,
+            absence,
             node,
         })
     }
@@ -63,7 +63,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     /// Takes the place of the runbook's `losing $node`, with the modules' verbs around it.
     pub async fn carry_out(&self, services: &Arguments, body: &[Step]) -> StepOutcome {
         self.require_majority(self.absences().answered.len())?;
-        if let Errand::PutBack(_) = self.errand {
+        if let AbsenceCommand::PutBack(_) = self.absence {
             return self.put_back(body).await;
         }
         let verbs = body.split_last().filter(|_| is_take_out(services));
@@ -72,7 +72,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     }
 
     async fn take_out(&self, services: &Arguments, verbs: &[Step], was_out: bool) -> StepOutcome {
-        let (run, state) = (self.run, &self.run.errand);
+        let (run, state) = (self.run, &self.run.absence);
         self.returns()?;
         let outcome = self.leave(services, verbs, was_out).await;
         let cleanups = state.cleanups.take();
@@ -92,19 +92,19 @@ impl<'c, 'w> HostErrand<'c, 'w> {
     async fn leave(&self, services: &Arguments, verbs: &[Step], was_out: bool) -> StepOutcome {
         let (run, context, node) = (self.run, self.context, &self.node);
         let answers = run.boot_id(context, node).await.is_ok();
-        run.errand.is_down.set(was_out || !answers);
+        run.absence.is_down.set(was_out || !answers);
         let roles = self.roles_in_service(answers, was_out).await?;
         let first = run.plan.implied_services(services).unwrap_or_default();
         let is_first = |role: &&ServiceTarget| first.iter().any(|it| it.span == role.service.span);
         let first = Vec::from_iter(roles.iter().filter(is_first).cloned());
         let inner = run.gate().enter_losing(context, node, &first).await?;
         if answers {
-            run.sequence(inner.clone(), verbs, &run.errand.cleanups).await?;
+            run.sequence(inner.clone(), verbs, &run.absence.cleanups).await?;
         }
         // Nothing that fails here can harm a dead host, or the cluster.
         for verb in verbs.iter().filter(|_| !answers) {
             let step = std::slice::from_ref(verb);
-            match run.sequence(inner.catching(), step, &run.errand.cleanups).await {
+            match run.sequence(inner.catching(), step, &run.absence.cleanups).await {
                 Err(Interrupt::RunFailure(failure)) if failure.kind != RunFailureKind::Locked => {
                     self.note(format!(
                         "{node} does not answer, so a step was left out: {}",
@@ -169,7 +169,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
 
     /// Records the blocks that the verbs have reached so far, and a reading of the host.
     pub async fn save(&self, state: &str, baseline: Option<Baseline>) -> Result<(), Interrupt> {
-        let Errand::TakeOut(wanted) = self.errand else {
+        let AbsenceCommand::TakeOut(wanted) = self.absence else {
             return Ok(());
         };
         let data = {
@@ -177,7 +177,7 @@ impl<'c, 'w> HostErrand<'c, 'w> {
             if let Some(baseline) = baseline {
                 returns.include_baseline(&baseline);
             }
-            let included = returns.include(&blocks_of(self.run.plan), &self.run.errand.cleanups.borrow());
+            let included = returns.include(&blocks_of(self.run.plan), &self.run.absence.cleanups.borrow());
             included.map_err(|verb| {
                 let message =
                     format!("`{verb}` has a secret or a command in a variable, which cannot be stored");

@@ -1,4 +1,4 @@
-//! Parks a run between two hosts: `quorate pause`, `--stop-after` and `--until`.
+//! Pauses a run between two hosts: `quorate pause`, `--stop-after` and `--until`.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::transport::StepPath;
 use crate::value::write_duration;
 
 impl Executor<'_> {
-    /// Whether a run may park before the hosts of this block. Set-up and clean-up around a rollout are not split.
+    /// Whether a run may pause before the hosts of this block. Set-up and clean-up around a rollout are not split.
     pub(super) fn is_rollout(&self, context: &ExecutionContext, on: &OnStep) -> bool {
         let is_outermost = context.node().is_none() && context.outage.is_none() && !context.is_cleanup;
         // An inserted step does not know yet which services the later ones have stopped.
@@ -42,16 +42,16 @@ impl Executor<'_> {
     }
 
     /// Why the next host must not start.
-    pub(super) fn reason_to_park(&self, context: &ExecutionContext, node: &NodeName) -> Option<String> {
+    pub(super) fn reason_to_pause(&self, context: &ExecutionContext, node: &NodeName) -> Option<String> {
         let body = context.path.on(node.as_str());
         if !context.turn.is_rollout || self.needs_no_work(node, &body) {
             return None;
         }
-        let parking = self.environment.parking.borrow();
-        let hosts = parking
+        let pausing = self.environment.pausing.borrow();
+        let hosts = pausing
             .after_hosts
             .filter(|most| self.pace.started.get() >= *most);
-        let reason = parking
+        let reason = pausing
             .pause()
             .or_else(|| Some(format!("--stop-after {} was reached", hosts?)))
             .or_else(|| {
@@ -61,8 +61,8 @@ impl Executor<'_> {
                         .now()
                         .saturating_sub(self.began.max(self.io.clock.resumed_at())),
                 };
-                let left = parking.time_left()?.min(self.pace.allowed?.saturating_sub(spent));
-                let (until, longest) = (&parking.until.as_ref()?.1, self.pace.longest.get());
+                let left = pausing.time_left()?.min(self.pace.allowed?.saturating_sub(spent));
+                let (until, longest) = (&pausing.until.as_ref()?.1, self.pace.longest.get());
                 let took = write_duration(Duration::from_secs(longest.as_secs() + 1));
                 match left.is_zero() {
                     true => Some(format!("--until {until} was reached")),
@@ -85,21 +85,26 @@ impl Executor<'_> {
     }
 
     /// Whether everything runs that the runbook has stopped and would start again.
-    pub(super) fn may_park(&self) -> bool {
+    pub(super) fn may_pause(&self) -> bool {
         let stopped = self.state.borrow().stopped.in_order();
         stopped
             .iter()
             .all(|it| it.is_meant || self.recovery().has_given_up(&it.node))
     }
 
-    pub(super) async fn park(&self, context: &ExecutionContext, next: &NodeName, reason: &str) -> RunFailure {
+    pub(super) async fn pause_before(
+        &self,
+        context: &ExecutionContext,
+        next: &NodeName,
+        reason: &str,
+    ) -> RunFailure {
         if let Some(replay) = self.resume.replay() {
             replay.go_live(&context.path).await;
         }
-        self.environment.has_parked.set(true);
+        self.environment.has_paused.set(true);
         RunFailure {
-            kind: RunFailureKind::Parked,
-            message: format!("parked before {next}: {reason}"),
+            kind: RunFailureKind::Paused,
+            message: format!("paused before {next}: {reason}"),
             help: None,
             at: Span::default(),
             node: None,

@@ -1,10 +1,10 @@
-//! When a run parks between two hosts.
+//! When a run pauses between two hosts.
 
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Parking {
+pub(crate) struct Pausing {
     /// `--stop-after`
     pub after_hosts: Option<usize>,
     /// `--until`, and how the operator reads that time.
@@ -13,7 +13,7 @@ pub(crate) struct Parking {
     pub pause_file: Option<PathBuf>,
 }
 
-impl Parking {
+impl Pausing {
     /// The name and the reason that `quorate pause` has recorded.
     pub fn pause(&self) -> Option<String> {
         std::fs::read_to_string(self.pause_file.as_ref()?).ok()

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use tokio::task::unconstrained;
 
-use super::HostErrand;
+use super::AbsenceRun;
 use super::returns::Returns;
 use crate::evaluate::{ExecutionTarget, Frame};
-use crate::inventory::{Absence, Absences, Errand, NodeName, NodeSet};
+use crate::inventory::{Absence, AbsenceCommand, Absences, NodeName, NodeSet};
 use crate::journal::Event;
 use crate::library::HostState;
 use crate::plan::Plan;
@@ -44,7 +44,7 @@ impl LeftHosts<'_, '_> {
     /// `take-out` and `put-back` do not count their own host.
     fn records(&self) -> Vec<Absence> {
         let environment = self.0.environment;
-        let own = environment.errand.get().map(Errand::host);
+        let own = environment.absence_command.get().map(AbsenceCommand::host);
         let absences = environment.absences.borrow();
         absences
             .left_out()
@@ -68,7 +68,12 @@ impl LeftHosts<'_, '_> {
     /// Whether this run could do to other hosts what was done to them.
     fn matter(&self) -> bool {
         let plan = self.0.plan;
-        if self.records().is_empty() || matches!(self.0.environment.errand.get(), Some(Errand::PutBack(_))) {
+        if self.records().is_empty()
+            || matches!(
+                self.0.environment.absence_command.get(),
+                Some(AbsenceCommand::PutBack(_))
+            )
+        {
             return false;
         }
         plan.acting().is_some_and(|it| it.takes_away)
@@ -201,7 +206,7 @@ impl LeftHosts<'_, '_> {
     /// A run that has nothing left to do must not report success over such a host.
     pub async fn check_last(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         let run = self.0;
-        if !run.is_runbook || run.environment.errand.get().is_some() || !self.matter() {
+        if !run.is_runbook || run.environment.absence_command.get().is_some() || !self.matter() {
             return Ok(());
         }
         if let Some(replay) = run.resume.replay() {
@@ -268,16 +273,16 @@ impl LeftHosts<'_, '_> {
         };
         let is_dry_run = self.0.options.dry_run;
         let put_back = async |run: &Executor<'_>, context: &ExecutionContext| {
-            let Some(errand) = HostErrand::of(run, context) else {
+            let Some(absence) = AbsenceRun::of(run, context) else {
                 return Ok(());
             };
-            let mut returns = errand.returns_of(&record)?;
+            let mut returns = absence.returns_of(&record)?;
             if is_dry_run {
                 returns.blocks.clear();
                 returns.members.clear();
                 returns.is_of_script = false;
             }
-            errand.come_back(&returns).await.map(drop)
+            absence.come_back(&returns).await.map(drop)
         };
         let why = match self.visit(node, put_back).await {
             Ok(()) => {
@@ -311,7 +316,7 @@ impl LeftHosts<'_, '_> {
     ) -> T {
         let outer = self.0;
         let environment = RunEnvironment {
-            errand: Errand::PutBack(node.clone()).into(),
+            absence_command: AbsenceCommand::PutBack(node.clone()).into(),
             patience: Some(PATIENCE),
             ..RunEnvironment::default()
         };
@@ -335,7 +340,7 @@ impl LeftHosts<'_, '_> {
         };
         let mut run = Executor::new(outer.plan, io, (&options, &environment), &session, &mut events);
         run.is_runbook = true;
-        run.errand.has_begun.set(true);
+        run.absence.has_begun.set(true);
         let context = ExecutionContext {
             frame: Frame::fresh(&outer.plan.program.module, ExecutionTarget::Node(node.clone())),
             bodies: vec![0].into(),

@@ -11,7 +11,7 @@ use futures_util::stream::{self, StreamExt};
 use super::returns::{Returns, StoredBlock, blocks_of};
 use super::state::HostWork;
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS, is_called_by_name};
-use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PARKED};
+use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PAUSED};
 use crate::journal::{RunFailure, RunFailureKind, fingerprint};
 use crate::lock::AbsenceBoard;
 use crate::plan::{ServiceTarget, Step, StepKind, describe_step, steps_within};
@@ -50,7 +50,7 @@ impl Records<'_, '_> {
         let environment = self.0.environment;
         let absences = environment.absences.borrow();
         environment.author.get().is_some_and(|it| it.has_lock)
-            && environment.errand.get().is_none()
+            && environment.absence_command.get().is_none()
             && absences.is_read
             && !self.0.is_replaying()
             && absences.taken_out().all(|it| it.host != node.as_str())
@@ -384,14 +384,14 @@ impl Records<'_, '_> {
             if kind.is_none() && !run.recovery().has_given_up(node) {
                 // An earlier attempt has left it, and this one has not compared it.
                 run.left_hosts().look(node).await;
-            } else if kind == Some(RunFailureKind::Parked) && record.state == LEAVING {
-                let state = PARKED.to_owned();
+            } else if kind == Some(RunFailureKind::Paused) && record.state == LEAVING {
+                let state = PAUSED.to_owned();
                 run.environment.absences.put(Absence { state, ..record });
             }
         }
         let is_due = |node: &&NodeName| match kind {
             None => run.recovery().has_given_up(node),
-            Some(RunFailureKind::Parked) => false,
+            Some(RunFailureKind::Paused) => false,
             Some(_) => true,
         };
         let due = hosts.iter().filter(is_due).filter(|it| self.keeps(it));
