@@ -15,7 +15,7 @@ use crate::support::{Finish, data, files_below, path_with_program};
 
 /// The releases whose runs cannot be replayed, with how many journals each has left.
 const OLDER: [(&str, usize); 4] = [("first", 1), ("second", 5), ("third", 8), ("fourth", 7)];
-const CURRENT: (&str, usize) = ("fifth", 6);
+const CURRENT: [(&str, usize); 2] = [("fifth", 6), ("sixth", 5)];
 
 /// The folders of a release that have a journal, for `stored_run`.
 fn cases((release, count): (&str, usize)) -> Vec<String> {
@@ -117,7 +117,7 @@ fn open_export_import_and_archive(release: (&str, usize)) {
             assert_eq!(imported.get(..stored.len()), Some(&*stored), "{export}");
         }
         // Only a run that can still be resumed stays in the journal.
-        assert_eq!(archive(&place, &run).is_some(), release != CURRENT);
+        assert_eq!(archive(&place, &run).is_some(), !CURRENT.contains(&release));
     }
 }
 
@@ -127,8 +127,8 @@ fn runs_of_older_releases_open_export_import_and_archive() {
 }
 
 #[test]
-fn runs_of_the_fifth_release_open_export_import_and_archive() {
-    open_export_import_and_archive(CURRENT);
+fn runs_of_the_current_revision_open_export_import_and_archive() {
+    CURRENT.into_iter().for_each(open_export_import_and_archive);
 }
 
 #[test]
@@ -177,7 +177,13 @@ fn resume(place: &Place, case: &str, flags: &[&str]) -> Told {
 }
 
 #[test]
-fn resume_finishes_the_runs_of_the_fifth_release() {
+fn resume_finishes_the_runs_of_the_current_revision() {
+    for (release, _) in CURRENT {
+        resume_runs_of(release);
+    }
+}
+
+fn resume_runs_of(release: &str) {
     for (name, flags, added) in [
         ("shipped", &[][..], "restart nginx\n"),
         ("every_step", &[], "start web\nno-undo\nfinally\nend\n"),
@@ -186,8 +192,8 @@ fn resume_finishes_the_runs_of_the_fifth_release() {
         ("overridden_restart", &[], "leave-b\nrestart web\n"),
     ] {
         // The same run continues each time, as if nobody had before.
-        remove_notices(&format!("fifth-{name}"));
-        let case = format!("fifth_release/{name}/killed");
+        remove_notices(&format!("{release}-{name}"));
+        let case = format!("{release}_release/{name}/killed");
         let place = stored_run(&case);
         let (before, run) = (place.read("log"), place.name());
         resume(&place, &case, flags).ends(0);
