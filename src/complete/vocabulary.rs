@@ -311,7 +311,10 @@ fn entry(kind: MeaningKind, head: &str, module: &str, doc: Option<&String>) -> M
     };
     let doc = doc.map_or("", String::as_str);
     let doc = doc.replace(" without `losing`", " without the hosts in `losing`");
-    let body = doc.lines().map(str::to_owned).collect();
+    // Whoever shows a paragraph breaks it at the width of the screen.
+    let paragraphs = doc.split("\n\n").filter(|it| !it.is_empty());
+    let paragraphs = Vec::from_iter(paragraphs.map(|it| it.replace('\n', " ")));
+    let body = paragraphs.join("\n\n").lines().map(str::to_owned).collect();
     Meaning::new(kind, format!("{head}  ({from})"), body)
 }
 
