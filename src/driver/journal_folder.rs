@@ -79,7 +79,7 @@ pub fn describe_self() -> (String, String) {
     let id = nix::unistd::getuid();
     let known = nix::unistd::User::from_uid(id).ok().flatten();
     // The static program cannot load the system's modules for LDAP.
-    let ask_system = || duct::cmd!("id", "-un").stdin_null().stderr_null().read().ok();
+    let ask_system = || crate::transport::process::read_output(&["id", "-un"]);
     let user = known.map(|it| it.name).or_else(ask_system);
     let user = user.unwrap_or_else(|| format!("uid {id}"));
     let host = nix::unistd::gethostname().ok();

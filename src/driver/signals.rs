@@ -115,10 +115,8 @@ impl Signals {
 }
 
 /// Whether this process was started with SIGHUP ignored. A child inherits that, and then survives the signal.
-static IGNORES_HANG_UP: LazyLock<bool> = LazyLock::new(|| {
-    let child = duct::cmd!("/bin/sh", "-c", "kill -s HUP $$");
-    child.stdin_null().stderr_null().run().is_ok()
-});
+static IGNORES_HANG_UP: LazyLock<bool> =
+    LazyLock::new(|| crate::transport::process::read_output(&["/bin/sh", "-c", "kill -s HUP $$"]).is_some());
 
 /// Carries a run out until it ends; `None` when it was broken off by a second signal.
 ///

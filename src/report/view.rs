@@ -1,7 +1,7 @@
 use std::cell::Cell;
 use std::fmt;
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use console::{Style, Term};
@@ -12,6 +12,7 @@ use super::present::Present;
 use super::when::write_time_in;
 use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind};
+use crate::threads::lock;
 use crate::transport::{Clock, Screen, SystemClock};
 
 /// How often it is drawn anew while nothing happens: the times in it go on.
@@ -126,11 +127,6 @@ impl Shown {
         let now = age + self.clock.now().saturating_sub(heard);
         self.present.draw(now, columns, write_time_in)
     }
-}
-
-fn lock(shown: &Mutex<Shown>) -> MutexGuard<'_, Shown> {
-    // Continue drawing even if another thread has panicked.
-    shown.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
-use super::process::lock;
+use crate::threads::lock;
 
 /// How many bytes may wait. Beyond that, the command has to wait too.
 const MOST_WAITING: usize = 32 << 20;

@@ -12,12 +12,13 @@ use super::daemon::{is_relayed, relay_output, remark_on_open_output};
 use super::input::Pieces;
 use super::output::OutputFile;
 use super::passthrough::Ends;
-use super::process::{Failure, Group, GroupGuard, Limit, lock, run_process};
+use super::process::{Failure, Group, GroupGuard, Limit, run_process};
 use super::tee::TeedStream;
 use super::{Outcome, Purpose, Request, Tee, Transport, TransportError};
 use crate::inventory::NodeName;
 use crate::messages;
 use crate::shell::text_for_shell;
+use crate::threads::lock;
 use crate::value::{CommandLine, as_root_anywhere, write_duration};
 
 /// Carries commands out on this machine, each in a process group of its own.

@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use super::process::lock;
 use super::{Purpose, Request, StepPath};
 use crate::inventory::NodeName;
 use crate::library::OBSERVER_MARK;
 use crate::shell::{PLACE_MARK, WARNING_MARK};
+use crate::threads::lock;
 use crate::value::Secret;
 
 /// A shorter command shows its output at its end, folded with that of other hosts.

@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex};
 use super::Request;
 use super::backlog::Backlog;
 use super::input::{Input, Pieces};
-use super::process::lock;
 use super::redactor::{Redactor, SecretSearch};
 use super::standard_input::StandardInput;
 use crate::inventory::{Inventory, NodeName};
+use crate::threads::lock;
 use crate::value::{CommandLine, Secret};
 
 /// Where the output of each node goes.

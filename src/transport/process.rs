@@ -4,13 +4,14 @@ use std::io::{self, PipeReader, Read};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
 use super::input::Pieces;
+use crate::threads::lock;
 
 pub(crate) struct Limit {
     pub run: Duration,
@@ -75,10 +76,6 @@ impl Drop for GroupGuard {
     }
 }
 
-pub(super) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Runs a program, and passes its output and its errors to `sinks` as they come.
 pub(super) fn run_process(
     words: &[&str],
@@ -140,6 +137,12 @@ pub(crate) fn capture_process(
     let input = Some(Pieces::new(input, None));
     let ended = run_process(words, input, sinks, limit, &Group::default())?;
     Ok((ended, streams.map(|kept| std::mem::take(&mut *lock(&kept)))))
+}
+
+/// The output of a short command, if it succeeds.
+pub(crate) fn read_output(words: &[&str]) -> Option<String> {
+    let output = duct::cmd(words[0], &words[1..]).stdin_null().stderr_null().read();
+    output.ok()
 }
 
 /// A thread that reads a stream.

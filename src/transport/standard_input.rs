@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use nix::poll::{PollFd, PollFlags, poll};
 
 use super::input::Source;
-use super::process::lock;
+use crate::threads::lock;
 
 /// The pause between two looks into a pipe whose writer is slow, in milliseconds.
 const PEEK_EVERY: u16 = 20;

@@ -9,7 +9,7 @@ use crate::support::{files_below, root};
 
 /// The modules from the ground up; each imports only those before it.
 const LAYERS: &str = "lazy_regex diagnostic messages inventory value syntax library shell guard check evaluate plan preview \
-    complete transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli";
+    complete threads transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli";
 
 /// Fails for each line of the product that has `pattern` in a file for which it `is_forbidden`.
 #[track_caller]
@@ -50,7 +50,7 @@ fn outside_libraries_stay_home() {
 #[test]
 fn pure_modules_touch_nothing_outside() {
     let outside = r"(std::(process|net|thread|env)|SystemTime|async)\b";
-    forbid(outside, |file| layer_of(file) < layer_of("transport"));
+    forbid(outside, |file| layer_of(file) < layer_of("threads"));
 }
 
 /// `println!` panics once the terminal is gone; `say!` does not.
