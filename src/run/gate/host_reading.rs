@@ -32,15 +32,19 @@ pub(super) fn may_read_as_root(run: &Executor<'_>, there: &ExecutionContext) -> 
     there.as_root || there.node().is_some_and(may_become)
 }
 
+pub(super) fn login_command() -> CommandLine {
+    let mut command = CommandLine::from_quoted(": log in again\ntrue");
+    command.kind = CommandKind::NewLogin;
+    command
+}
+
 /// Logs in on a new connection, and uses sudo if the run does.
 pub(super) async fn why_no_login(
     run: &Executor<'_>,
     there: &ExecutionContext,
     as_root: bool,
 ) -> Option<String> {
-    let mut command = CommandLine::from_quoted(": log in again\ntrue");
-    command.kind = CommandKind::NewLogin;
-    match probe(run, there, command, as_root).await {
+    match probe(run, there, login_command(), as_root).await {
         Reply::Ran { status: 0, .. } => None,
         Reply::Ran { status, errors, .. } => Some(format!(
             "its shell ends with status {status}{}",

@@ -15,7 +15,7 @@ use futures_util::future::{join, join_all};
 
 use super::Baseline;
 use super::comparison::Comparison;
-use super::host_reading::{may_read_as_root, probe, read, read_host, why_no_login};
+use super::host_reading::{login_command, may_read_as_root, probe, read, read_host, why_no_login};
 use super::members::members_up;
 use super::state::{Disturbance, WatchedHosts};
 use crate::check::VerbDefinition;
@@ -414,8 +414,8 @@ impl HostWatch<'_, '_> {
             _ => None,
         };
         let log_in = async {
-            // A replay leaves the login to the comparison.
-            let as_root = as_root.filter(|_| !run.is_history(&there))?;
+            // A replay must ask where the run has asked: here, or in the comparison.
+            let as_root = as_root.filter(|_| run.may_probe(&there, node, &login_command()))?;
             Some(why_no_login(run, &there, as_root).await.is_none())
         };
         let (has_new_login, ()) = join(log_in, self.learn(context, node)).await;
