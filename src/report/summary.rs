@@ -148,9 +148,10 @@ fn describe_set(
     ));
     let (dry_run, states) = (ledger.dry_run, set.by_state());
     let has_change = |nodes: &NodeSet| nodes.iter().any(|it| ledger.host_states.contains_key(it));
+    let is_unfinished = |state: &NodeState| matches!(state, NodeState::Failed | NodeState::Begun);
     let is_split = states
         .iter()
-        .any(|(state, nodes)| *state == NodeState::Failed && has_change(nodes));
+        .any(|(state, nodes)| is_unfinished(state) && has_change(nodes));
     for (state, nodes) in states {
         let word = match state {
             // A dry run does nothing, so nothing is done by it.
@@ -170,7 +171,7 @@ fn describe_set(
         let mut parts = BTreeMap::<Option<&str>, NodeSet>::new();
         for node in &nodes {
             let remark = match state {
-                NodeState::Failed => ledger.host_states.get(node).map(String::as_str),
+                NodeState::Failed | NodeState::Begun => ledger.host_states.get(node).map(String::as_str),
                 NodeState::Done => Some("new state"),
                 NodeState::NotReached => Some("old state"),
                 _ => None,

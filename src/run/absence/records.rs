@@ -283,6 +283,11 @@ impl Records<'_, '_> {
         });
     }
 
+    /// What has crashed was rolled back, and works again. The end of the run still looks at its members.
+    pub fn forget_crash(&self, node: &NodeName) {
+        self.update(node, |it| (it.fault, it.units) = (None, Vec::new()));
+    }
+
     /// A member that the run has taken down is not back.
     pub fn note_failed_return(&self, context: &ExecutionContext, target: &ServiceTarget) {
         let is_ours = |node: &&NodeName| self.0.gate().tokens_of(target).contains(node);

@@ -29,8 +29,8 @@ pub(in crate::run) struct ChangeLog {
     pub(super) activations: Vec<Activation>,
     /// The units that the block has stopped at any time.
     pub(super) stopped: Vec<String>,
-    /// The first command that has succeeded and that no `undo` of the runbook has followed.
-    pub(super) unreverted: Option<CommandLine>,
+    /// The commands that have succeeded and that no `undo` of the runbook has followed.
+    pub(super) unreverted: Vec<CommandLine>,
     pub(super) has_reverted: bool,
     /// The returns that wait for the check or for the rollback.
     pub(super) waiting: Vec<Return>,
@@ -129,7 +129,8 @@ impl HostChange<'_, '_> {
                 (Some(_), _) => {}
                 (None, Some(undo)) => log.revert(undo.since, is_copy),
                 (None, None) if is_copy || context.is_cleanup || !has_succeeded => {}
-                (None, None) => _ = log.unreverted.get_or_insert_with(|| act.command.clone()),
+                (None, None) if log.unreverted.last() == Some(&act.command) => {}
+                (None, None) => log.unreverted.push(act.command.clone()),
             }
         }
     }
@@ -178,6 +179,11 @@ impl ChangeLog {
         });
     }
 
+    /// Whether a rollback repeats every reload and restart of the block.
+    pub(super) fn repeats_all(&self) -> bool {
+        !self.activations.is_empty() && self.activations.iter().all(|it| it.is_stale)
+    }
+
     pub(super) fn has_left_stopped(&self) -> bool {
         let runs = |unit: &String| self.activations.iter().any(|it| it.order.units.contains(unit));
         !self.stopped.iter().all(runs)
@@ -185,7 +191,9 @@ impl ChangeLog {
 
     fn revert(&mut self, since: usize, is_copy: bool) {
         self.has_reverted = true;
-        self.unreverted.take_if(|_| !is_copy);
+        if !is_copy {
+            self.unreverted.clear();
+        }
         for activation in &mut self.activations {
             activation.is_stale |= activation.number > since;
         }

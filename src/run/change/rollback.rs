@@ -38,12 +38,16 @@ impl HostChange<'_, '_> {
         // A module's `undo` may repair what a reload forgets.
         let of_modules = self.take(&cleanups, Stage::Check);
         let mut outcome = run.clean_up(outcome, cleanups).await;
+        let repeats_all = self.log().repeats_all();
         outcome = self.repeat_activations(outcome).await;
         outcome = run.clean_up(outcome, of_modules).await;
         let is_reverted = self.log().has_reverted && !self.has_undo_left();
         // Nothing would start a stopped service while a check waits.
         if is_reverted && !run.must_wait(&outcome) && !self.log().has_left_stopped() {
-            self.check_again(&checks).await;
+            let is_well = self.check_again(&checks).await;
+            if is_well && repeats_all {
+                run.records().forget_crash(self.node);
+            }
         }
         outcome = self.return_waiting(outcome).await;
         self.tell_state(&outcome).await;
@@ -130,7 +134,8 @@ impl HostChange<'_, '_> {
         run.gated_command(&there, &step, &call).await.map(drop)
     }
 
-    async fn check_again(&self, checks: &[Cleanup]) {
+    /// Whether the host passes its checks.
+    async fn check_again(&self, checks: &[Cleanup]) -> bool {
         let (run, there) = (self.run, self.step("check"));
         let checked = async {
             for check in checks.iter().rev().filter(|it| it.due == Due::AfterSuccess) {
@@ -146,7 +151,9 @@ impl HostChange<'_, '_> {
             Ok(())
         };
         let checked = Box::pin(checked).await;
+        let is_well = checked.is_ok();
         self.warn(&there, checked);
+        is_well
     }
 
     fn warn(&self, there: &ExecutionContext, outcome: Result<(), Interrupt>) {
@@ -173,15 +180,18 @@ impl HostChange<'_, '_> {
     /// Says for the summary which state the host has, and whether it serves.
     async fn tell_state(&self, outcome: &StepOutcome) {
         let (run, log) = (self.run, self.log().clone());
-        let mut text = match (&log.unreverted, log.has_reverted) {
+        let mut text = match (&log.unreverted[..], log.has_reverted) {
             _ if run.is_history(self.context) => return,
             // The prompt lists what a line has left by itself.
             (_, false) if !run.is_runbook => return,
             _ if log.has_left_stopped() || self.has_undo_left() => "not rolled back".to_owned(),
-            (Some(_), false) => "not rolled back".to_owned(),
-            (Some(command), true) => format!("rolled back, except `{}`", abbreviate(command)),
-            (None, true) => "rolled back to the old state".to_owned(),
-            (None, false) => return,
+            ([], false) => return,
+            (_, false) => "not rolled back".to_owned(),
+            ([], true) => "rolled back to the old state".to_owned(),
+            (commands, true) => {
+                let commands = Vec::from_iter(commands.iter().map(|it| format!("`{}`", abbreviate(it))));
+                format!("rolled back, except {}", commands.join(", "))
+            }
         };
         let there = self.context.comparing(self.node, self.context.as_root);
         let mut roles = run.roles_of(self.node);
