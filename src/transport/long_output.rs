@@ -93,7 +93,7 @@ impl LongOutput {
 
     /// Hides the secrets, drops quorate's own lines, and keeps the last state of a progress bar.
     fn clean(&self, text: &str) -> String {
-        let text = super::tee::blot_lines(
+        let text = super::redactor::blot_lines(
             text,
             &Vec::from_iter(lock(&self.secrets).iter().map(String::as_str)),
         );

@@ -1,10 +1,56 @@
-//! Hides secrets in a stream of bytes.
+//! Hides secrets in texts and in streams of bytes.
 
 use std::sync::Arc;
 
-use aho_corasick::AhoCorasick;
+use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 
-use super::tee::build_search;
+/// The shortest line of a secret that is blotted out by itself, in bytes.
+const SHORTEST_LINE: usize = 4;
+/// What stands in the place of a secret.
+pub(super) const BLOT: &str = "***";
+
+/// A search for secrets, of which the longest at a place is found. Its memory is that of the texts
+/// alone: a whole file may be one.
+fn build_search(secrets: &[&str]) -> AhoCorasick {
+    AhoCorasick::builder()
+        .match_kind(MatchKind::LeftmostLongest)
+        .kind(Some(AhoCorasickKind::NoncontiguousNFA))
+        .build(secrets)
+        .expect("a search for a few texts can be built")
+}
+
+pub(super) struct Search {
+    pub secrets: Option<AhoCorasick>,
+    /// The same and each of their lines, for whoever hears of one line at a time.
+    lines: Option<AhoCorasick>,
+    /// Length of the longest secret, in bytes.
+    pub longest: usize,
+}
+
+impl Search {
+    pub fn of(secrets: &[&str]) -> Search {
+        let lines = secrets.iter().flat_map(|secret| secret.lines());
+        let lines = lines.filter(|line| line.trim().len() >= SHORTEST_LINE);
+        let lines: Vec<&str> = secrets.iter().copied().chain(lines).collect();
+        Search {
+            lines: (!lines.is_empty()).then(|| build_search(&lines)),
+            secrets: (!secrets.is_empty()).then(|| build_search(secrets)),
+            longest: secrets.iter().map(|secret| secret.len()).max().unwrap_or(0),
+        }
+    }
+
+    pub fn blot(&self, text: &str) -> String {
+        match &self.lines {
+            Some(secrets) => secrets.replace_all(text, &vec![BLOT; secrets.patterns_len()]),
+            None => text.to_owned(),
+        }
+    }
+}
+
+/// Hides these secrets, and each of their lines.
+pub(super) fn blot_lines(text: &str, secrets: &[&str]) -> String {
+    Search::of(secrets).blot(text)
+}
 
 /// Secrets, ready to be searched for.
 pub(super) struct SecretSearch {

@@ -5,10 +5,9 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
-
 use super::Request;
 use super::long_output::{LongOutput, Stream};
+use super::redactor::{BLOT, Search};
 use crate::inventory::{InventorySecrets, NodeName};
 use crate::value::{Secret, write_size};
 
@@ -16,10 +15,6 @@ use crate::value::{Secret, write_size};
 const FILE_LIMIT: usize = 64 << 20;
 /// The longest line that is listened to, in bytes.
 const LINE_LIMIT: usize = 512;
-/// The shortest line of a secret that is blotted out by itself, in bytes.
-const SHORTEST_LINE: usize = 4;
-/// What stands in the place of a secret.
-const BLOT: &str = "***";
 
 /// Is told the last line that a command on a node has printed so far; from any thread.
 pub type Listener = Arc<dyn Fn(Option<&NodeName>, &str) + Send + Sync>;
@@ -35,39 +30,6 @@ pub struct Tee {
     /// Built when it is first needed, or when the inventory's secrets are added.
     search: OnceLock<Search>,
     file_count: AtomicUsize,
-}
-
-struct Search {
-    secrets: Option<AhoCorasick>,
-    /// The same and each of their lines, for whoever hears of one line at a time.
-    lines: Option<AhoCorasick>,
-    /// Length of the longest secret, in bytes.
-    longest: usize,
-}
-
-impl Search {
-    fn of(secrets: &[&str]) -> Search {
-        let lines = secrets.iter().flat_map(|secret| secret.lines());
-        let lines = lines.filter(|line| line.trim().len() >= SHORTEST_LINE);
-        let lines: Vec<&str> = secrets.iter().copied().chain(lines).collect();
-        Search {
-            lines: (!lines.is_empty()).then(|| build_search(&lines)),
-            secrets: (!secrets.is_empty()).then(|| build_search(secrets)),
-            longest: secrets.iter().map(|secret| secret.len()).max().unwrap_or(0),
-        }
-    }
-
-    fn blot(&self, text: &str) -> String {
-        match &self.lines {
-            Some(secrets) => secrets.replace_all(text, &vec![BLOT; secrets.patterns_len()]),
-            None => text.to_owned(),
-        }
-    }
-}
-
-/// Hides these secrets, and each of their lines.
-pub(super) fn blot_lines(text: &str, secrets: &[&str]) -> String {
-    Search::of(secrets).blot(text)
 }
 
 impl Tee {
@@ -157,16 +119,6 @@ impl Tee {
             }
         }
     }
-}
-
-/// A search for secrets, of which the longest at a place is found. Its memory is that of the texts
-/// alone: a whole file may be one.
-pub(super) fn build_search(secrets: &[&str]) -> AhoCorasick {
-    AhoCorasick::builder()
-        .match_kind(MatchKind::LeftmostLongest)
-        .kind(Some(AhoCorasickKind::NoncontiguousNFA))
-        .build(secrets)
-        .expect("a search for a few texts can be built")
 }
 
 /// One stream of one command, on its way through a [`Tee`].
