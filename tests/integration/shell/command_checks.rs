@@ -270,7 +270,7 @@ const FRAMES: [&str; 23] = [
     "f() { @; echo next; }\nf",
     "# it's for the night\n{ @; } | cat",
     "{ @; } >out\necho next",
-    "echo $(( $( { @; } | wc -l) + 1 ))",
+    "echo word $(( $( { @; } | wc -l) + 1 ))",
 ];
 
 /// One command in a frame, and then in up to two more.
