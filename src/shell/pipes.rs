@@ -27,7 +27,7 @@ pub(super) static PART_FUNCTION: LazyLock<String> = LazyLock::new(|| {
 /// What a failure of a part means, if the part is not the last.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PartRule {
-    /// It stands before a single `grep`, whose answer counts.
+    /// It stands before a single or a negated `grep`, whose answer counts.
     Ignored,
     /// Its status 1 says that it has found nothing.
     Search,
@@ -38,9 +38,11 @@ pub(crate) enum PartRule {
 
 impl PartRule {
     /// The rule for one of the programs of a pipe.
-    pub fn of(programs: &[String], index: usize) -> PartRule {
+    pub fn of(programs: &[String], index: usize, is_negated: bool) -> PartRule {
         match programs {
             [_, last] if is_grep(last) => PartRule::Ignored,
+            // `!` would turn the failure into a success, even if `grep` has found what must not be there.
+            [.., last] if is_negated && is_grep(last) => PartRule::Ignored,
             _ if is_search(&programs[index]) => PartRule::Search,
             [.., last] if is_search(last) => PartRule::Asked,
             _ => PartRule::Counted,
@@ -105,7 +107,7 @@ pub(crate) fn has_checked_pipe(text: &str) -> bool {
         let programs = Vec::from_iter(pipe.parts.iter().map(|part| wrapped_program(part, text)));
         let only_prints =
             matches!(&programs[..], [first, _] if ["echo", "printf", "yes"].contains(&first.as_str()));
-        !only_prints && PartRule::of(&programs, 0) != PartRule::Ignored
+        !only_prints && PartRule::of(&programs, 0, pipe.statement.negated) != PartRule::Ignored
     };
     !Statuses::of(&body, text).has_own_pipes && find_pipes(&all_statements(&body)).iter().any(can_fail)
 }
@@ -157,7 +159,7 @@ pub(super) fn check_parts(
             let rule = if selects {
                 PartRule::Search
             } else {
-                PartRule::of(&programs, index)
+                PartRule::of(&programs, index, statement.negated)
             };
             let call = format!("_qp {} \"part {} of a pipe{name}\"", rule.word(), index + 1);
             let is_program = matches!(parts[index].command, Command::Simple(_))

@@ -284,7 +284,7 @@ impl Shell {
             let counted = if is_last {
                 outcome.status
             } else {
-                PartRule::of(&programs, index).apply(outcome.status)
+                PartRule::of(&programs, index, pipeline.is_negated).apply(outcome.status)
             };
             first_failure = first_failure.or(Some(counted).filter(|it| *it != 0));
             result.status = outcome.status;

@@ -12,10 +12,8 @@ const ASKS_FOR_WORKS: &str =
     "# works = \"curl -fsS http://localhost/health\"    # which command ends with 0 where it works?";
 
 /// supervisor's programs have no unit, and workers have no port either, so nothing else would notice their loss.
-/// `status` fails if a program is stopped, and only a single `grep` answers for its whole pipe. A program that was never
-/// started has no date.
-const SUPERVISOR_WORKS: &str = "works = \"supervisorctl pid && ! supervisorctl status \
-    | grep -E ' (STOPPED +... [0-9]|(STOPPING|STARTING|BACKOFF|FATAL) )'\"";
+const SUPERVISOR_WORKS: &str = "works = \"supervisorctl pid && ! supervisorctl status | grep -v 'Not started' \
+    | grep -E ' (STOPPED|STOPPING|STARTING|BACKOFF|FATAL) '\"";
 
 /// `php8.2-fpm` becomes `php8-2-fpm`.
 fn service_name(unit: &str) -> String {
