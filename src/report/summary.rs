@@ -187,7 +187,7 @@ fn describe_set(
         }
     }
     if !set.left_out.is_empty() {
-        lines.push(format!("  {:WIDTH$}  {} (--limit)", "left out", set.left_out));
+        lines.push(format!("  {:WIDTH$}  {} (--limit)", "excluded", set.left_out));
     }
 }
 

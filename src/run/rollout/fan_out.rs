@@ -9,11 +9,12 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::canary::Canaries;
 use super::node_order::NodeOrder;
 use crate::check::Origin;
+use crate::check::conventions::ON_CHANGING_BLOCK;
 use crate::evaluate::{Ask, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
 use crate::messages;
-use crate::plan::{OnStep, ServiceTarget, Step, describe_step, steps_within};
+use crate::plan::{OnStep, ServiceTarget, Step, StepKind, describe_step, is_take_out, steps_within};
 use crate::run::change::survey;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
@@ -171,7 +172,12 @@ impl Executor<'_> {
 
     /// Says what is not done because the limit leaves out all nodes of an `on`: what follows may rely on it.
     fn pass_over_body(&self, context: &ExecutionContext, body: &[Step], left_out: &NodeSet) {
-        let steps: Vec<String> = body.iter().map(|step| describe_step(&step.kind)).collect();
+        let written = body.iter().filter_map(|step| match &step.kind {
+            StepKind::Verb { verb, .. } if verb.name == ON_CHANGING_BLOCK => None,
+            StepKind::Losing(services, inner) if is_take_out(services) => inner.last(),
+            _ => Some(step),
+        });
+        let steps: Vec<String> = written.map(|step| describe_step(&step.kind)).collect();
         self.record(EventKind::PassedOver {
             place: context.place(),
             what: steps.join("; "),
