@@ -139,6 +139,8 @@ impl<'r, 'w> Gate<'r, 'w> {
         self.check_host(context, node).await?;
         for one in target {
             self.ask_budget(context, node, one).await?;
+            // The budget of a balancer's pool is a guard, because each pool has its own.
+            let with_guards = with_guards || self.run.plan.program.is_pool_membership(&one.service);
             let guards = self.run.services().hooks(one).map(|it| &it.before_stop);
             if let Some(guards) = guards.filter(|it| with_guards && !it.iter().any(Step::acts))
                 && self
