@@ -19,6 +19,8 @@ use quorate::transport::{
     TransportError,
 };
 
+const INTERRUPTED_MARK: &str = "quorate-observed: interrupted ";
+
 /// What the process is ended with.
 pub struct Crash;
 
@@ -143,7 +145,12 @@ impl Transport for Door<'_> {
             command: request.command.to_string(),
         };
         let going = async move {
-            let replied = transport.carry_out(&request).await;
+            let mut replied = transport.carry_out(&request).await;
+            // The run takes these hosts for real ones, and only a simulated host reports the units that a command has ended.
+            if let Ok(outcome) = &mut replied {
+                let lines = outcome.errors.split_inclusive('\n');
+                outcome.errors = lines.filter(|it| !it.starts_with(INTERRUPTED_MARK)).collect();
+            }
             let went_well = match &replied {
                 Ok(outcome) => outcome.status == 0,
                 // It cut its own connection.
