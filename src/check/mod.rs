@@ -7,6 +7,7 @@
 mod argument_flow;
 mod arguments;
 mod bypass;
+mod changed;
 mod checker;
 mod collect;
 mod command_findings;
@@ -205,18 +206,18 @@ fn check_declared(
         extent,
     };
     let paces = safety::check_safety(&body, &main.name, &input, findings);
-    findings.mask(inventory.secrets());
-    let is_sound = !findings.is_broken;
     let seen = std::mem::take(&mut learned.seen);
-    Reading::new(
-        Program {
-            written: modules.iter().chain([main]).cloned().collect(),
-            paces,
-            ..make_program(declared, learned, main, body, inventory)
-        },
-        is_sound,
-        seen,
-    )
+    let program = Program {
+        written: modules.iter().chain([main]).cloned().collect(),
+        paces,
+        ..make_program(declared, learned, main, body, inventory)
+    };
+    // It follows the calls of verbs, which may form a circle in a broken script.
+    if !findings.is_broken {
+        changed::refuse_idle_changed(&program, findings);
+    }
+    findings.mask(inventory.secrets());
+    Reading::new(program, !findings.is_broken, seen)
 }
 
 /// What a script does: its statements without the declarations.

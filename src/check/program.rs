@@ -217,7 +217,12 @@ impl FactDefinition {
             .is_some_and(|it| it.kind.holds_commands())
     }
 
-    /// Whether it is `now` or `age` of `base`. Only these are measured on the operator's machine inside `locally`.
+    /// Whether it has a value inside `locally`: the time on the operator's machine, or what the host's block has changed.
+    pub(crate) fn works_locally(&self) -> bool {
+        self.reads_clock() || (self.module == "files" && self.name == super::conventions::CHANGED)
+    }
+
+    /// Whether it is `now` or `age` of `base`.
     pub(crate) fn reads_clock(&self) -> bool {
         self.module == "base" && CLOCK_FACTS.contains(&self.name.as_str())
     }

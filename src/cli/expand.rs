@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use super::arguments::{Color, ExpandFlags};
 use super::exit::{Exit, Stop};
@@ -10,10 +11,13 @@ use super::prepare::{PlanRequest, PreparedPlan, open_or_simulate, prepare_plan};
 use super::run::check_ssh_config;
 use super::streams::{error_style, print};
 use crate::diagnostic::Problems;
+use crate::evaluate::Groups;
 use crate::inventory::describe_parts;
 use crate::journal::fingerprint;
 use crate::library::{DECLARED_MARK, Shipped};
 use crate::listing::{ListingRequest, Pins, Script, Simulation, write_listing, write_plain};
+use crate::plan::resolve::Resolver;
+use crate::plan::{NodeLimit, checksum_files};
 use crate::preview::declares_secret;
 use crate::project::standard::StandardModule;
 use crate::project::{InventoryChoice, Project};
@@ -110,7 +114,15 @@ fn pin(flags: &ExpandFlags, prepared: &PreparedPlan, checksums: BTreeMap<String,
             .map(|it| u64::try_from(it.as_millis()).unwrap_or(u64::MAX)),
         ssh_config: flags.ssh_config.as_ref().map(PathBuf::from),
         checksums,
+        files: checksum_local_files(prepared),
     }
+}
+
+pub(super) fn checksum_local_files(prepared: &PreparedPlan) -> BTreeMap<PathBuf, String> {
+    let plan = &*prepared.plan.under_limit(prepared.limit.as_ref());
+    let limit = NodeLimit::new(plan, prepared.limit.as_ref());
+    let resolver = Resolver::new(plan, &limit, Rc::default());
+    checksum_files(plan, || resolver.runbook(&[], Groups::default()))
 }
 
 /// The example cluster that was chosen for the runbook, if that is not the default one.

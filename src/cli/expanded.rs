@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use super::arguments::{Color, ExpandedFlags, RunFlags, RunbookFlags};
 use super::exit::{Exit, Stop};
-use super::expand::{MODULES, checksums};
-use super::run::{read_answers, run_opened};
+use super::expand::{MODULES, checksum_local_files, checksums};
+use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
+use super::run::{check_ssh_config, read_answers, run_prepared};
+use super::streams::error_style;
 use crate::listing::{Pins, Script};
 use crate::project::{InventoryChoice, Project, read_limit, read_text};
 use crate::transport::Answers;
@@ -24,7 +26,31 @@ pub(super) fn run_expanded(flags: &ExpandedFlags, color: Color) -> Result<Exit, 
     run.runbook.file = PathBuf::from(&sources[0].0);
     apply_limit(&mut run.runbook, &pins, &project)?;
     apply_parameters(&mut run.runbook, &flags.assignments, &pins, &project);
-    run_opened(&run, (project, problems), answers, color)
+    check_ssh_config(run.ssh.ssh_config.as_deref())?;
+    let request = PlanRequest::read(&run.runbook)?;
+    let prepared = prepare_plan((project, problems), request, error_style(color))?;
+    refuse_other_files(&pins, &prepared)?;
+    run_prepared(&run, prepared, answers, color)
+}
+
+/// Refuses to send other bytes than those that were reviewed. A narrower limit may leave some of the files out.
+fn refuse_other_files(pins: &Pins, prepared: &PreparedPlan) -> Result<(), Stop> {
+    let found = checksum_local_files(prepared);
+    let changed: Vec<String> = pins
+        .files
+        .iter()
+        .filter(|(file, pinned)| found.get(*file).is_some_and(|checksum| checksum != *pinned))
+        .map(|(file, _)| file.display().to_string())
+        .collect();
+    if changed.is_empty() {
+        return Ok(());
+    }
+    Err(Stop::Usage(format!(
+        "the script is out of date: it was written in {} for another {}\nstart it beside the same files, or expand the runbook \
+         again and review the difference",
+        pins.folder.display(),
+        changed.join(", ")
+    )))
 }
 
 fn read_script(flags: &ExpandedFlags) -> Result<Script, Stop> {

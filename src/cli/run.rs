@@ -4,7 +4,7 @@ use std::path::Path;
 use super::arguments::{Color, Format, ReportFlags, RunFlags};
 use super::conduct::{Ready, ReportOptions, carry_out};
 use super::exit::{Exit, Stop};
-use super::prepare::{PlanRequest, prepare_plan};
+use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
 use super::streams::{error_style, is_attended, say};
 use crate::diagnostic::{Problems, Style, nearest};
 use crate::driver::RunArguments;
@@ -21,18 +21,19 @@ pub(super) fn run_script(flags: &RunFlags, color: Color) -> Result<Exit, Stop> {
     // A run never falls back to the simulated cluster.
     let choice = flags.runbook.cluster.choice_or(InventoryChoice::Found);
     let opened = Project::open(&flags.runbook.file, &choice)?;
-    run_opened(flags, opened, Answers::default(), color)
+    check_ssh_config(flags.ssh.ssh_config.as_deref())?;
+    let prepared = prepare_plan(opened, PlanRequest::read(&flags.runbook)?, error_style(color))?;
+    run_prepared(flags, prepared, Answers::default(), color)
 }
 
 /// The same for a runbook that was opened. `fallback` answers the questions that `--answer` leaves open.
-pub(super) fn run_opened(
+pub(super) fn run_prepared(
     flags: &RunFlags,
-    opened: (Project, Problems),
+    prepared: PreparedPlan,
     fallback: Answers,
     color: Color,
 ) -> Result<Exit, Stop> {
-    check_ssh_config(flags.ssh.ssh_config.as_deref())?;
-    let mut ready = prepare_opened(flags, opened, error_style(color))?;
+    let mut ready = make_ready(flags, prepared)?;
     for (name, answer) in fallback.named {
         ready.answers.named.entry(name).or_insert(answer);
     }
@@ -56,10 +57,13 @@ pub(super) fn prepare_opened(
     opened: (Project, Problems),
     style: Style,
 ) -> Result<Ready, Stop> {
+    let prepared = prepare_plan(opened, PlanRequest::read(&flags.runbook)?, style)?;
+    make_ready(flags, prepared)
+}
+
+fn make_ready(flags: &RunFlags, prepared: PreparedPlan) -> Result<Ready, Stop> {
     let RunFlags { runbook, ssh, .. } = flags;
-    let request = PlanRequest::read(runbook)?;
     let named = read_answers(&flags.answer)?;
-    let prepared = prepare_plan(opened, request, style)?;
     let (project, plan) = (prepared.project, prepared.plan);
     check_answers(&named, &plan)?;
     let options = RunOptions {

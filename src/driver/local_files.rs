@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use super::journal_folder::{change_folder, describe_self};
 use crate::inventory::NodeSet;
-use crate::journal::{Entry, LocalFile, RunHistory, WorkingFolder, stamp_of};
-use crate::transport::StepPath;
+use crate::journal::{Entry, LocalFile, RunHistory, WorkingFolder};
+use crate::transport::{StepPath, stamp_of};
 
 /// `None` if the folder has been removed.
 pub(super) fn current_folder() -> Option<WorkingFolder> {

@@ -37,7 +37,7 @@ impl Context<'_> {
         }
         let node = match &frame.place {
             ExecutionTarget::Node(node) => node.as_str(),
-            ExecutionTarget::Local if fact.reads_clock() => "@",
+            ExecutionTarget::Local if fact.works_locally() => "@",
             _ => "",
         };
         let given = match arguments.is_empty() {
@@ -116,7 +116,7 @@ impl Context<'_> {
         at: Span,
     ) -> Result<Value, Stop> {
         let mut inner = frame.calling(&fact.module);
-        if matches!(inner.place, ExecutionTarget::Local) && !fact.reads_clock() {
+        if matches!(inner.place, ExecutionTarget::Local) && !fact.works_locally() {
             inner.place = ExecutionTarget::Nowhere;
         }
         for (parameter, value) in self.bind_values(&inner, &fact.parameters, arguments, at)? {

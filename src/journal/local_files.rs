@@ -4,12 +4,10 @@
 //! part of the journal's format.
 
 use std::collections::BTreeMap;
-use std::fs::Metadata;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use super::{Entry, Opening, Replied, Reply, fingerprint};
-use crate::transport::{StepPath, in_home};
+use super::{Entry, Opening, Replied, Reply};
+use crate::transport::{StepPath, stamp_of};
 
 const FOLDER: &str = "working folder";
 const FILE: &str = "local file";
@@ -83,10 +81,10 @@ impl<'e> LocalFile<'e> {
 pub(super) struct SentFiles(BTreeMap<PathBuf, (StepPath, String)>);
 
 impl SentFiles {
-    pub fn note(&mut self, step: &StepPath, path: &Path, at_ms: u64) -> Option<Entry> {
-        let (step, stamp) = (step.clone(), &stamp_of(path)?);
-        self.0.insert(path.to_owned(), (step.clone(), stamp.clone()));
-        Some(LocalFile { step, path, stamp }.entry(at_ms))
+    pub fn note(&mut self, step: &StepPath, path: &Path, stamp: &str, at_ms: u64) -> Entry {
+        let step = step.clone();
+        self.0.insert(path.to_owned(), (step.clone(), stamp.to_owned()));
+        LocalFile { step, path, stamp }.entry(at_ms)
     }
 
     /// The entries for the files that a local step has just written. A resume must not take that for an edit.
@@ -101,30 +99,6 @@ impl SentFiles {
         }
         entries
     }
-}
-
-/// A short text that changes when a file, or anything in a folder, is edited or replaced. It ignores the content, which
-/// may be a secret or very large. A pipe, a device and a missing file have none.
-pub(crate) fn stamp_of(path: &Path) -> Option<String> {
-    let path = in_home(path).into_owned();
-    let top = path.metadata().ok().filter(|it| it.is_file() || it.is_dir())?;
-    let (mut left, mut lines) = (vec![(path, top)], Vec::new());
-    while let Some((path, metadata)) = left.pop() {
-        if !metadata.is_dir() {
-            lines.push(describe_file(&path, &metadata));
-            continue;
-        }
-        let entries = path.read_dir().into_iter().flatten().flatten();
-        left.extend(entries.filter_map(|it| Some((it.path(), it.metadata().ok()?))));
-    }
-    lines.sort();
-    Some(fingerprint(&lines.concat()))
-}
-
-/// `cp -p` keeps the time of the last edit, but not that of the last change to the inode.
-fn describe_file(path: &Path, file: &Metadata) -> String {
-    let state = (file.ino(), file.len(), file.ctime(), file.ctime_nsec());
-    format!("{}: {state:?}\n", path.display())
 }
 
 fn write(at_ms: u64, step: &StepPath, kind: &str, [name, value]: [&str; 2]) -> Entry {

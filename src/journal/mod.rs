@@ -68,7 +68,7 @@ pub(crate) use journal_store::{JournalStore, MemoryPages};
 pub(crate) use journaling_recorder::JournalingRecorder;
 pub(crate) use kept_file::{before_cut, output_folder_of};
 pub use local_files::revision_entry;
-pub(crate) use local_files::{LocalFile, WorkingFolder, stamp_of};
+pub(crate) use local_files::{LocalFile, WorkingFolder};
 pub(crate) use manner::CaughtBy;
 pub use manner::FanOut;
 pub(crate) use masking::ask_for_old_value;

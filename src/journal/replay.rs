@@ -560,5 +560,5 @@ fn describe(key: &OperationKey) -> String {
         .node
         .as_ref()
         .map_or_else(String::new, |node| format!(" on {node}"));
-    format!("{}{node}", key.words)
+    format!("{}{node}", crate::value::name_command(&key.words))
 }

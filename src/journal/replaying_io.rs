@@ -10,6 +10,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures_util::future::LocalBoxFuture;
 
 use super::entry::{Answered, Replied, Sent, Settled};
 use super::entry_forms::{reply_of, without_paths};
@@ -27,7 +28,7 @@ use crate::transport::{
     Settlement, StepPath, StopRequest, Transport, TransportError,
 };
 
-/// How long a command may go on once the file that it reads has ended: it may hash a large one.
+/// How long a command that ends soon may go on without its connection: it may hash a large file.
 const AFTER_INPUT: Duration = Duration::from_secs(60);
 
 /// Writes down each command and answer of a run: an act before it is sent, everything else soon after it came.
@@ -101,7 +102,17 @@ pub(crate) trait SharedReplies {
     async fn repeat(&self, request: &Request, outcome: &Outcome);
 
     /// Records the state of a local file that a step has used, so that a resume notices an edit.
-    fn note_file(&self, step: &StepPath, path: &Path);
+    fn note_file(&self, step: &StepPath, path: &Path, stamp: &str);
+
+    /// Records the states of those files again, after a step that may have written them.
+    fn renew_files(&self);
+
+    /// The journal's reply to a probe that the run answers itself, or else `answer`, which is then recorded.
+    async fn remember(
+        &self,
+        request: &Request,
+        answer: LocalBoxFuture<'_, Outcome>,
+    ) -> Result<Outcome, TransportError>;
 }
 
 #[async_trait(?Send)]
@@ -117,12 +128,35 @@ impl SharedReplies for ReplayingIo<'_> {
         self.write_reply(key_of(request), request, &Ok(outcome.clone()));
     }
 
-    fn note_file(&self, step: &StepPath, path: &Path) {
-        if self.replay.is_live()
-            && let Some(entry) = self.sent_files.borrow_mut().note(step, path, self.now_ms())
-        {
+    fn note_file(&self, step: &StepPath, path: &Path, stamp: &str) {
+        if self.replay.is_live() {
+            let entry = self
+                .sent_files
+                .borrow_mut()
+                .note(step, path, stamp, self.now_ms());
             self.push(entry);
         }
+    }
+
+    fn renew_files(&self) {
+        let renewed = self.sent_files.borrow_mut().renew(self.now_ms());
+        renewed.into_iter().for_each(|entry| self.push(entry));
+    }
+
+    async fn remember(
+        &self,
+        request: &Request,
+        answer: LocalBoxFuture<'_, Outcome>,
+    ) -> Result<Outcome, TransportError> {
+        if let Some((_, known)) = self.replay.command(&key_of(request), false).await {
+            return known;
+        }
+        let outcome = answer.await;
+        self.replay.note_answered(&request.path);
+        if self.replay.is_live() {
+            self.repeat(request, &outcome).await;
+        }
+        Ok(outcome)
     }
 }
 
@@ -367,11 +401,10 @@ impl<'d> ReplayingIo<'d> {
 
     /// Writes an act down before it leaves.
     async fn write_intent(&self, key: &OperationKey, request: &Request) -> Result<(), TransportError> {
-        // A file that is sent ends with the connection, and the command that reads it soon after.
-        let reads_file = request.input.as_ref().is_some_and(|input| input.file.is_some());
-        let may_run = match reads_file {
-            true => request.limit.min(AFTER_INPUT),
-            false => request.limit,
+        let may_run = if request.command.ends_soon {
+            request.limit.min(AFTER_INPUT)
+        } else {
+            request.limit
         };
         self.push(Entry::Sent(Sent {
             at_ms: self.now_ms(),
@@ -469,10 +502,6 @@ impl Transport for ReplayingIo<'_> {
         self.owes_sync.set(self.owes_sync.get() || acts);
         self.replay.note_answered(&key.path);
         self.write_reply(key, request, &replied);
-        if (request.node.is_none() && acts) || request.output_file.is_some() {
-            let renewed = self.sent_files.borrow_mut().renew(self.now_ms());
-            renewed.into_iter().for_each(|entry| self.push(entry));
-        }
         replied
     }
 

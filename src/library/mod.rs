@@ -16,6 +16,7 @@ mod host;
 mod jinja;
 mod json;
 mod list;
+mod local_files;
 mod lock;
 mod number;
 mod observer;
@@ -46,7 +47,9 @@ pub(crate) use host::{
     AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostState, READS_HOST,
     RestartedUnit, Watch,
 };
-pub(crate) use jinja::{RenderError, render};
+pub(crate) use jinja::{RenderError, Rendering, render};
+pub(crate) use local_files::NoFiles;
+pub use local_files::{LocalFiles, LocalText, Source};
 pub(crate) use lock::{
     LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file,
 };

@@ -199,7 +199,9 @@ impl Walker<'_> {
     /// The lines for a `template`. `scope` is that of the verb's body.
     pub fn write_template(&mut self, caller: &Scope, scope: &Scope) -> Vec<Item> {
         let has_secret = |text: &String| self.plan.secrets().any(|it| text.contains(it.reveal()));
-        let text = crate::plan::render_template(self.plan, &caller.frame, &scope.frame).ok();
+        let text = crate::plan::render_template(self.plan, &caller.frame, &scope.frame)
+            .text
+            .ok();
         match text.filter(|it| !self.plan.inventory.secrets().occur_in(it) && !has_secret(it)) {
             Some(text) => {
                 // On one line, no part of the text can end a comment or the listing.
@@ -223,11 +225,14 @@ impl Walker<'_> {
             self.write_word(scope, it, !is_local, &mut Demands::default())
         });
         let target = &operands.target;
-        let mode = match operands.mode.bytes().all(|it| it.is_ascii_digit()) {
-            true => operands.mode.clone(),
-            false => mark(&format!("(stat -L -c %a {})", expand_marks(&operands.file))),
+        let mode = if operands.mode.bytes().all(|byte| byte.is_ascii_digit()) {
+            operands.mode.clone()
+        } else {
+            let own = format!("$(stat -L -c %a {})", expand_marks(&operands.file));
+            mark(&format!("(printf %o $((0{own} & 07755)))"))
         };
-        // The target may be the source itself. An old file keeps its owner and mode, and a new one gets the source's mode.
+        // The target may be the source itself. An old file keeps its owner and mode. A new one gets the source's mode, but only
+        // its owner may write it.
         let text = operands.command(format!(
             "t=$(mktemp) && cat >\"$t\" && if test -e {target}; then cat \"$t\" >{target}; else install -m {mode} \"$t\" {target}; fi && rm \"$t\""
         ));

@@ -19,7 +19,7 @@ case $- in *i*) how= ;; *) how='exec' ;; esac; $how quorate run-expanded /dev/fd
 "#;
 const END: &str = "END_OF_EXPANSION";
 const EXPLANATION: &str = "\
-# `sh THIS-FILE` lets quorate do these steps, with their guards, the lock and a journal. It refuses if this file or the inventory has changed.
+# `sh THIS-FILE` lets quorate do these steps, with their guards, the lock and a journal. It refuses if this file, the inventory or a file to copy has changed.
 # Copies, drains and upgrades appear as the usual commands; quorate sends more careful ones. [1] refers to the command marked so.
 ";
 
@@ -58,6 +58,9 @@ pub(crate) struct Pins {
     pub ssh_config: Option<PathBuf>,
     /// Of the modules, and of each part of the inventory.
     pub checksums: BTreeMap<String, String>,
+    /// The checksums of the local files that it sends, unless an earlier step may write them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub files: BTreeMap<PathBuf, String>,
 }
 
 /// The simulated cluster for which a script was written.

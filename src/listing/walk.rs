@@ -555,6 +555,8 @@ impl<'p> Walker<'p> {
             items.extend(match verb.name.as_str() {
                 "copy" if is_of_files => self.write_copy(inner, None),
                 "template" if is_of_files => self.write_template(scope, inner),
+                // A person who installs by hand remembers that.
+                "remember-packages" if is_of_files => Vec::new(),
                 _ if program.is_check_verb(verb, ON_FIRST_RETURN) => {
                     self.titled("only for the first host", body)
                 }

@@ -116,8 +116,7 @@ fn lay_out(
         promises,
         hooks,
         step_count,
-        is_folder: |_| false,
-        read_file: |_| Err(std::io::ErrorKind::NotFound.into()),
+        files: Arc::new(crate::library::NoFiles),
     })
 }
 
@@ -261,8 +260,7 @@ impl Plan {
         // It fails if a `by-hand-` verb calls the verb that it stands for, and then keeps its steps.
         let plan = lay_out(self.program.clone(), inventory, arguments, true);
         Plan {
-            is_folder: self.is_folder,
-            read_file: self.read_file,
+            files: self.files.clone(),
             ..plan.unwrap_or_else(|_| self.clone())
         }
     }

@@ -1,5 +1,4 @@
 use std::collections::{BTreeSet, HashMap};
-use std::path::Path;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -8,6 +7,7 @@ use crate::check::conventions::LOSING;
 use crate::check::{Program, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeName};
+use crate::library::{LocalFiles, NoFiles};
 use crate::syntax::{
     Arguments, CommandCall, Expression, Mode, NodeExpression, OnOption, ServiceAction, ServiceCall,
     SimpleWord, TemplatePart, Test, Written,
@@ -31,10 +31,8 @@ pub struct Plan {
     pub hooks: HashMap<String, Hooks>,
     /// How many steps the operator has written, verbs laid out. All other steps are numbered from here on.
     pub step_count: u32,
-    /// Whether a path of this machine is a folder; whoever knows the machine puts it in.
-    pub is_folder: fn(&str) -> bool,
-    /// The same for the text of a file.
-    pub read_file: fn(&Path) -> std::io::Result<String>,
+    /// The files of this machine; whoever knows the machine puts them in.
+    pub files: Arc<dyn LocalFiles>,
 }
 
 /// The first step that acts, and whether any takes a member away outside an outage.
@@ -74,8 +72,7 @@ impl Plan {
             promises: Vec::new(),
             hooks: HashMap::new(),
             step_count: 0,
-            is_folder: |_| false,
-            read_file: |_| Err(std::io::ErrorKind::NotFound.into()),
+            files: Arc::new(NoFiles),
         }
     }
 

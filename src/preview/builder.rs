@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::english::{English, as_clause};
-use super::items::{Cleanups, has_restore, needs};
+use super::items::{Cleanups, needs};
 use super::{Obstacles, PreviewItem, When};
 use crate::check::Origin;
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FIRST_RETURN, TIME_PASSES};
@@ -394,6 +394,11 @@ impl<'p> PreviewBuilder<'p> {
                 items.extend(self.copy(scope));
                 items
             }
+            (StepKind::Verb { verb, .. }, _)
+                if program.origin(verb.span) == Origin::FILES && verb.name == "remember-packages" =>
+            {
+                Vec::new()
+            }
             // A copy is shown as one command, without the cleanup that it leaves to its caller.
             (StepKind::Verb { verb, .. }, _)
                 if program.origin(verb.span) == Origin::FILES && verb.name == "copy" =>
@@ -418,19 +423,6 @@ impl<'p> PreviewBuilder<'p> {
                     verb.doc.as_deref().map_or(verb.name.clone(), as_clause),
                     true,
                 )]
-            }
-            (
-                StepKind::Verb {
-                    verb, body: steps, ..
-                },
-                _,
-            ) if !verb.undoes_with_caller && has_restore(program, steps) => {
-                let mut items = self.steps(body);
-                items.push(remark(format!(
-                    "from here on, a failure does not restore the files that `{}` has copied",
-                    verb.name
-                )));
-                items
             }
             (StepKind::Let { .. }, _) | (_, Role::AfterStop) if !body.iter().any(|it| it.step.acts()) => {
                 Vec::new()

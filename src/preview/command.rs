@@ -96,7 +96,7 @@ impl PreviewBuilder<'_> {
             Some(Value::Path(path)) => path.to_string(),
             _ => file.clone(),
         };
-        let is_folder = (self.resolver.plan.is_folder)(&own);
+        let is_folder = self.resolver.plan.files.is_folder(own.as_ref());
         // What is in `conf.d/` goes without the name of the folder.
         let name = own.rsplit('/').next().unwrap_or(&own);
         if target.trim_end_matches('\'').ends_with('/') && !["", ".", ".."].contains(&name) {

@@ -3,9 +3,8 @@
 use std::fmt::Display;
 
 use super::PreviewItem;
-use crate::check::{Origin, Program};
 use crate::inventory::{NodeName, forget_node, name_node};
-use crate::plan::{Step, StepId, StepKind};
+use crate::plan::StepId;
 
 /// The cleanups that are registered and not shown yet.
 #[derive(Default)]
@@ -203,14 +202,4 @@ fn change(items: Vec<PreviewItem>, depth: Depth, text_of: &dyn Fn(&str) -> Strin
         item
     });
     changed.collect()
-}
-
-/// Whether these steps leave the restore of a `copy` to their block.
-pub(super) fn has_restore(program: &Program, steps: &[Step]) -> bool {
-    steps.iter().any(|step| match &step.kind {
-        StepKind::Undo(..) | StepKind::Finally(_) => program.origin(step.span) == Origin::FILES,
-        StepKind::On(_) => false,
-        StepKind::Verb { verb, .. } if !verb.undoes_with_caller => false,
-        kind => kind.bodies().into_iter().any(|body| has_restore(program, body)),
-    })
 }

@@ -491,8 +491,7 @@ fn draw_problems(problems: &Problems, sources: &SourceMap, style: Style) -> Stri
 /// Lets a plan look at the files of this machine.
 pub(crate) fn with_local_files(plan: Plan) -> Plan {
     Plan {
-        is_folder: |path| Path::new(path).is_dir(),
-        read_file: crate::transport::read_local_file,
+        files: Arc::new(crate::transport::ReadOnce::default()),
         ..plan
     }
 }

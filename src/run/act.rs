@@ -3,7 +3,9 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::change::HostChange;
 use super::change::log::note_acting;
+use super::change::own_probes::OwnProbe;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
@@ -15,7 +17,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::{OPEN_OUTPUT_MARK, OrderKind, read_orders, starts_units, take_warnings};
+use crate::shell::{OPEN_OUTPUT_MARK, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Secret, Transfer, Type, Value};
@@ -24,9 +26,6 @@ use crate::value::{CommandLine, Secret, Transfer, Type, Value};
 pub(super) const ACT_LIMIT: Duration = Duration::from_secs(300);
 /// How long a probe may take unless told.
 pub(super) const PROBE_LIMIT: Duration = Duration::from_secs(30);
-
-/// How long systemd counts the starts of a unit: `DefaultStartLimitIntervalSec` in systemd-system.conf(5).
-const START_LIMIT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Longer standard error may have been cut before the lines of the observer.
 const WHOLE_ERRORS: usize = 1_000_000;
@@ -42,6 +41,8 @@ pub(super) enum CompletionCheck {
     NewBoot(String),
     /// Nothing, but it is safe to repeat, because its guards are checked again: a restart.
     Repetition(ServiceTarget),
+    /// Nothing, but a second try does no harm: a note of the module `files`.
+    Needless,
     /// Nothing but a person.
     Nobody,
 }
@@ -74,6 +75,8 @@ pub(super) struct Act {
     pub observation: Cell<Option<Observation>>,
     /// Whether any reply has come.
     pub has_reply: Cell<bool>,
+    /// Set if the run answers it, and no shell.
+    pub own_probe: Option<OwnProbe>,
 }
 
 impl Act {
@@ -93,6 +96,7 @@ impl Act {
             preview: None,
             observation: Cell::default(),
             has_reply: Cell::default(),
+            own_probe: None,
         }
     }
 }
@@ -239,6 +243,11 @@ impl Executor<'_> {
         self.judge_values(context, call, command.as_str())?;
         let mut act = Act::new(describe_step(&step.kind), command);
         act.may_disconnect = call.may_disconnect;
+        act.own_probe = OwnProbe::of(self, call);
+        if call.acts && self.plan.program.origin(step.span) == Origin::FILES {
+            act.command.ends_soon = true;
+            act.settles = CompletionCheck::Needless;
+        }
         if let Some(test) = &call.done_when {
             act.settles = CompletionCheck::Guard(test.clone());
         }
@@ -268,7 +277,7 @@ impl Executor<'_> {
             }
             act.input = Some(secret.into());
         }
-        // `copy` asks this machine for the hash of its file. That probe reads a rendered text instead, after a first line.
+        // The simulated machine describes the source of a `copy`. It reads a rendered text instead, after a first line.
         if let (Some(rendered), ExecutionTarget::Local) = (&context.rendered, &context.frame.place) {
             act.input = Some(Secret::new(format!("rendered\n{}", rendered.reveal())).into());
         }
@@ -302,15 +311,15 @@ impl Executor<'_> {
         act: &Act,
     ) -> Result<Option<Outcome>, Interrupt> {
         let outcome = self.send_once(context, act).await;
-        // The bad release may have crashed so often that systemd refuses the start of the old one for a while.
-        let is_start =
-            || matches!(act.settles, CompletionCheck::Repetition(_)) || is_restart(act.command.as_str());
         let has_failed =
-            matches!(&outcome, Err(Interrupt::RunFailure(it)) if it.kind == RunFailureKind::Failed);
-        if !(has_failed && context.undo.is_some() && is_start()) {
+            matches!(&outcome, Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Failed);
+        let change = HostChange::of(self, context).filter(|_| has_failed && context.undo.is_some());
+        let Some(change) = change else {
+            return outcome;
+        };
+        if !Box::pin(change.clear_start_limit(act)).await {
             return outcome;
         }
-        self.pause(context, START_LIMIT_INTERVAL).await;
         Box::pin(self.send_once(context, act)).await
     }
 
@@ -373,7 +382,10 @@ impl Executor<'_> {
             secrets: self.secrets(),
         };
         self.end_reading(context);
-        let mut replied = self.io.transport.carry_out(&request).await;
+        let mut replied = match act.own_probe {
+            Some(probe) => Box::pin(probe.answer(self, context, &request)).await,
+            None => self.io.transport.carry_out(&request).await,
+        };
         self.end_reading(context);
         // `copy` notes its file itself, because it sends none to a host that is up to date.
         if let Some(file) = act.input.as_ref().and_then(|input| input.file.as_ref())
@@ -460,6 +472,11 @@ impl Executor<'_> {
         }
         if has_left {
             self.services().note_effect(context, act, judged.is_ok());
+        }
+        if let (Ok(outcome), Purpose::Act) = (&judged, act.purpose)
+            && let Some(change) = HostChange::of(self, context)
+        {
+            change.note_backup(&outcome.output);
         }
         judged.map(Some)
     }
@@ -588,10 +605,6 @@ impl Executor<'_> {
             _ => Ok(()),
         }
     }
-}
-
-fn is_restart(command: &str) -> bool {
-    matches!(&read_orders(command)[..], [Some(order)] if order.kind == OrderKind::Restart)
 }
 
 /// Whether the answer depends on output that was too long to keep.

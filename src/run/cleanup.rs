@@ -97,6 +97,11 @@ impl Cleanup {
         parts.take_while(|part| !part.starts_with('@'))
     }
 
+    /// Whether it belongs to a `copy` or an `install`: the restore, or the step after which the host forgets the change.
+    pub fn is_of_pending(&self, plan: &Plan) -> bool {
+        plan.program.origin(self.place.span) == Origin::FILES
+    }
+
     pub fn stage(&self, plan: &Plan) -> Stage {
         if self.parts_in_block().any(|it| it.starts_with(ON_CHANGING_BLOCK)) {
             return match self.steps.first().map(|it| &it.kind) {
@@ -155,7 +160,10 @@ impl Executor<'_> {
         // Nobody completes a check of quorate's own by hand.
         let is_check =
             !steps.iter().any(Step::acts) && context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
-        match (self.is_dry_run() || is_check, due) {
+        // Nor is a pending change forgotten by hand: the next run of the job does that.
+        let is_forgetting =
+            due == Due::AfterSuccess && self.plan.program.origin(context.span) == Origin::FILES;
+        match (self.is_dry_run() || is_check || is_forgetting, due) {
             (true, Due::AfterSuccess | Due::Always) => {}
             // Only a failure brings it about, so that it is shown here or never.
             (true, Due::AfterFailure) => self.record(EventKind::Branch {
@@ -166,7 +174,7 @@ impl Executor<'_> {
                 ),
             }),
             (false, _) => {
-                debt.commands = self.commands_of(context, steps);
+                debt.commands = self.owed_commands(context, steps);
                 let owed = Owed {
                     place: place.clone(),
                     debt: debt.clone(),
@@ -233,6 +241,7 @@ impl Executor<'_> {
         for mut cleanup in lasting {
             // What the inner block had taken down is back by then.
             let inner = &mut cleanup.context;
+            inner.is_kept = false;
             (inner.is_caught, inner.losing) = (context.is_caught, context.losing.clone());
             (inner.taken_out, inner.hosts_out) = (context.taken_out.clone(), context.hosts_out.clone());
             outer.borrow_mut().push(cleanup);
@@ -276,6 +285,9 @@ impl Executor<'_> {
                 }
                 _ => {
                     self.settle_cleanup(&cleanup);
+                    if cleanup.due == Due::AfterSuccess && cleanup.is_of_pending(self.plan) {
+                        HostChange::of(self, &cleanup.context).inspect(|change| change.put_off(&cleanup));
+                    }
                     continue;
                 }
             };
@@ -468,7 +480,7 @@ pub(super) fn take_lasting(plan: &Plan, cleanups: &mut Vec<Cleanup>, lasting: La
         }
     }
     let lasts = |it: &mut Cleanup| {
-        plan.program.origin(it.place.span) == Origin::FILES
+        it.is_of_pending(plan)
             || (lasting != Lasting::Restores
                 && it.stage(plan) != Stage::Tidy
                 && !done_now.contains(&it.place))

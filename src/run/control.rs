@@ -40,6 +40,7 @@ impl Executor<'_> {
         name: &str,
         value: &Written,
         source: Option<&[Step]>,
+        cleanups: &Cleanups,
     ) -> StepOutcome {
         RepeatedBlock(self)
             .compare_added_value(context, name, value)
@@ -50,7 +51,16 @@ impl Executor<'_> {
             Some(_) => self.watching(context, value),
             None => self.watching(&context.keeping_replies(), value),
         };
-        let found = self.measure_named(&inner, value, source).await;
+        let found = match source {
+            Some(source) => {
+                let flowing = self.scoped_in((context, cleanups), inner.clone(), source).await;
+                self.filter_named(&inner, value, flowing).await
+            }
+            None if self.has_held_back() && !self.is_known_in_dry_run(context, value) => Ok(Value::unknown(
+                "it depends on a change that is not made in a dry run",
+            )),
+            None => self.value(&inner, value).await,
+        };
         let found = self.assumptions().value_or_assume(&inner, value, found)?;
         if inner.is_assumed() {
             *context = context.with_assumed(name, &inner);
@@ -100,21 +110,24 @@ impl Executor<'_> {
         Ok(Truth::from(taken))
     }
 
-    async fn measure_named(
+    fn is_known_in_dry_run(&self, context: &ExecutionContext, written: &Written) -> bool {
+        match &written.node {
+            Expression::Group(inner) | Expression::Not(inner) => self.is_known_in_dry_run(context, inner),
+            Expression::And(left, right) | Expression::Or(left, right) => {
+                self.is_known_in_dry_run(context, left) && self.is_known_in_dry_run(context, right)
+            }
+            _ => is_constant(written) || self.plan.program.asks_changed(&context.frame.module, written),
+        }
+    }
+
+    /// Applies the filters of a `let` to the value of its steps.
+    async fn filter_named(
         &self,
         context: &ExecutionContext,
         value: &Written,
-        source: Option<&[Step]>,
+        flowing: StepOutcome,
     ) -> StepOutcome {
-        let Some(source) = source else {
-            return match self.has_held_back() && !is_constant(value) {
-                true => Ok(Value::unknown(
-                    "it depends on a change that is not made in a dry run",
-                )),
-                false => self.value(context, value).await,
-            };
-        };
-        let flowing = self.scoped(context.clone(), source).await?;
+        let flowing = flowing?;
         match &value.node {
             Expression::Pipeline { filters, .. } => {
                 self.measured(context, |evaluator, frame| {
@@ -134,9 +147,7 @@ impl Executor<'_> {
         otherwise: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        let is_known =
-            is_constant(condition) || self.plan.program.asks_changed(&context.frame.module, condition);
-        let truth = if self.has_held_back() && !is_known {
+        let truth = if self.has_held_back() && !self.is_known_in_dry_run(context, condition) {
             Truth::Unknown("unknown in a dry run".into())
         } else {
             self.truth_or_assume(context, condition, (body, otherwise))

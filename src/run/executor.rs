@@ -300,7 +300,11 @@ impl Executor<'_> {
                 self.io.transport.begin_step(path);
             }
             last = loop {
-                match self.execute_or_insert(context, step, cleanups).await {
+                let outcome = self.execute_or_insert(context, step, cleanups).await;
+                if self.plan.may_write_files(step, &context.frame.place) {
+                    self.forget_local_files();
+                }
+                match outcome {
                     Err(Interrupt::RunFailure(_)) if self.assumptions().is_excused(context, step) => {
                         break Value::text("");
                     }
@@ -312,6 +316,10 @@ impl Executor<'_> {
                         }
                         let has_own_failure = step.kind.bodies().is_empty();
                         match self.decide(context, has_own_failure, interrupt).await? {
+                            // The person may have repaired the file.
+                            Next::Again if self.plan.program.origin(step.span) == Origin::FILES => {
+                                self.plan.files.forget();
+                            }
                             Next::Again => {}
                             Next::Further => break Value::text(""),
                         }
@@ -372,7 +380,8 @@ impl Executor<'_> {
             }
             StepKind::Simple(word, value) => self.simple(context, step, *word, value).await,
             StepKind::Let { name, value, source } => {
-                self.name_value(context, name, value, source.as_deref()).await
+                self.name_value(context, name, value, source.as_deref(), cleanups)
+                    .await
             }
             StepKind::Undo(body, otherwise) => {
                 if !otherwise.is_empty() {
@@ -401,7 +410,7 @@ impl Executor<'_> {
                 if self.plan.program.asks_changed(&context.frame.module, condition)
                     && let Some(change) = HostChange::of(self, context)
                 {
-                    *context = Box::pin(change.drain_after_change()).await?;
+                    *context = Box::pin(change.drain_after_change(condition)).await?;
                 }
                 self.branch(context, condition, body, otherwise, cleanups).await
             }

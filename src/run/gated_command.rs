@@ -68,7 +68,7 @@ impl Executor<'_> {
             _ => self.command(context, step, call).await,
         };
         if let Some(change) = change {
-            watch.after_command(context, change, outcome.is_err());
+            Box::pin(watch.after_command(context, change, outcome.is_err())).await;
         }
         if call.may_disconnect && !impact.reboots {
             watch.allow_silence();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::stream::{self, StreamExt};
 
 use super::act::PROBE_LIMIT;
-use super::change::HostChange;
+use super::change::pending::has_changed;
 use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
@@ -294,8 +294,11 @@ impl Executor<'_> {
         {
             return Reply::Silent(crate::messages::taken_out(node));
         }
-        if ask.command.as_str() == CHANGED_PROBE {
-            let has_changed = HostChange::of(self, context).is_some_and(|it| it.has_changed_files());
+        if let Some(path) = ask.command.as_str().strip_prefix(CHANGED_PROBE)
+            && !ask.command.is_own
+        {
+            let path = shlex::split(path).unwrap_or_default().concat();
+            let has_changed = has_changed(self, context, &path);
             return Reply::Ran {
                 status: 0,
                 output: Value::Bool(has_changed).to_string(),

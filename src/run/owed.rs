@@ -1,13 +1,16 @@
 //! The commands that a run owes: those of an `undo` or `finally`, and the start of a stopped service.
 
+use super::change::HostChange;
 use super::execution_context::ExecutionContext;
 use super::executor::Executor;
+use crate::check::Origin;
 use crate::evaluate::{ExecutionTarget, describe};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::OwedCommand;
 use crate::plan::resolve::{Command, Part, Resolved, Resolver, Role, Scope};
 use crate::plan::{OnStep, ServiceTarget, Step, StepKind, describe_step};
 use crate::syntax::ServiceAction;
+use crate::value::as_root_text;
 
 impl Executor<'_> {
     pub(super) fn resolver(&self) -> Resolver<'_> {
@@ -23,6 +26,20 @@ impl Executor<'_> {
             losing: losing.map(|(service, node)| (service, Some(node))).collect(),
             ..Scope::default()
         }
+    }
+
+    /// What a person would type in place of a cleanup. Those of `copy` send a program that is not for people.
+    pub(super) fn owed_commands(&self, context: &ExecutionContext, steps: &[Step]) -> Vec<OwedCommand> {
+        if self.plan.program.origin(context.span) != Origin::FILES {
+            return self.commands_of(context, steps);
+        }
+        let change = HostChange::of(self, context);
+        let command = match change.and_then(|change| change.restore_by_hand()) {
+            Some(command) if context.as_root => as_root_text(&command),
+            Some(command) => command,
+            None => return self.commands_of(context, steps),
+        };
+        vec![owed(context.node(), command)]
     }
 
     /// The commands of steps that have not run yet, in order.

@@ -11,15 +11,25 @@ use super::resume::repeated::RepeatedBlock;
 use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::syntax::CommandCall;
-use crate::transport::{Input, read_names};
+use crate::transport::{Input, read_names, stamp_of};
 use crate::value::{Transfer, Type, Value};
 
 impl Executor<'_> {
     /// Lets a resume notice that the hosts still to do would get another file than this one has got.
     pub(super) fn note_local_file(&self, context: &ExecutionContext, file: &Path) {
         let is_real = self.resume.past().is_some_and(|past| past.is_stored) && !self.options.dry_run;
-        if let Some(journal) = self.resume.journal().filter(|_| is_real) {
-            journal.note_file(&context.path, file);
+        if let Some(journal) = self.resume.journal().filter(|_| is_real)
+            && let Some(stamp) = self.plan.files.stamp(file).or_else(|| stamp_of(file))
+        {
+            journal.note_file(&context.path, file, &stamp);
+        }
+    }
+
+    /// Lets the next steps read their local files again.
+    pub(super) fn forget_local_files(&self) {
+        self.plan.files.forget();
+        if let Some(journal) = self.resume.journal() {
+            journal.renew_files();
         }
     }
 
@@ -37,6 +47,7 @@ impl Executor<'_> {
             .await
         };
         if let Some(Value::Path(path)) = named("input-file", Type::Path).await? {
+            act.command.ends_soon = true;
             act.input = Some(
                 context
                     .rendered

@@ -91,8 +91,11 @@ impl Executor<'_> {
                 inner = inner.with_assumed(&name, &watching);
             }
         }
+        let mut local_files = Vec::new();
         if self.plan.program.is_template(verb) {
-            inner.rendered = Some(match render_template(self.plan, &context.frame, &inner.frame) {
+            let rendering = render_template(self.plan, &context.frame, &inner.frame);
+            local_files = rendering.files;
+            inner.rendered = Some(match rendering.text {
                 Ok(text) => Secret::new(text),
                 // The journal has what was sent, and the template may have been edited since.
                 Err(_) if self.is_history(context) => Secret::new(""),
@@ -103,7 +106,7 @@ impl Executor<'_> {
                         what: why,
                         command,
                     });
-                    HostChange::of(self, context).inspect(|it| it.note_file_change());
+                    HostChange::of(self, context).inspect(|change| change.note_unrendered(&inner));
                     return Ok(Value::text(""));
                 }
                 Err(error) => return Err(context.fail_to_render(error)),
@@ -127,13 +130,17 @@ impl Executor<'_> {
                 self.end_inner_block(outcome, own.into_inner(), (context, cleanups), Lasting::Undos)
                     .await
             }
-            false => self.scoped(inner.clone(), body).await,
+            false => self.scoped_in((context, cleanups), inner.clone(), body).await,
         };
         if verb.name == "copy"
+            && context.rendered.is_none()
             && self.plan.program.origin(verb.span) == Origin::FILES
             && let Some(Value::Path(file)) = inner.frame.scope.get("file")
         {
-            self.note_local_file(context, Path::new(&**file));
+            local_files.push(Path::new(&**file).to_owned());
+        }
+        for file in &local_files {
+            self.note_local_file(context, file);
         }
         if !matches!(outcome, Err(Interrupt::RunFailure(_))) {
             for (membership, host) in &hosts {

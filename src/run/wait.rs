@@ -1,9 +1,8 @@
 use std::future::Future;
-use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::{Either, join_all, select};
+use futures_util::future::join_all;
 
 use super::change::HostChange;
 use super::cleanup::Cleanups;
@@ -342,19 +341,8 @@ impl Executor<'_> {
             return Ok(waiting.await);
         }
         let stop = &self.options.stop_requested;
-        let end = async {
-            match context.path.is_leaving() {
-                true => _ = select(pin!(stop.waits_end()), pin!(stop.leaving_ends())).await,
-                false => stop.waits_end().await,
-            }
-        };
-        match select(pin!(waiting), pin!(end)).await {
-            Either::Left((done, _)) => Ok(done),
-            Either::Right(_) => {
-                let message = messages::wait_interrupted(&what);
-                Err(context.fail(RunFailureKind::Interrupted, message))
-            }
-        }
+        let done = stop.unless_ended(context.path.is_leaving(), waiting).await;
+        done.ok_or_else(|| context.fail(RunFailureKind::Interrupted, messages::wait_interrupted(&what)))
     }
 }
 

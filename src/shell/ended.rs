@@ -2,7 +2,7 @@
 
 use super::disruption::{Opacity, opacity_of, selects_other_manager};
 use super::services::Killed;
-use super::{CommandText, killed, managed, operands, own_name, read_command};
+use super::{CommandText, OrderKind, killed, managed, operands, own_name, read_command, read_orders};
 
 const UNIT_TYPES: &str = ".service .socket .timer .path .target .mount .automount .swap .slice .scope";
 const INTERPRETERS: &str = "java node perl php python ruby";
@@ -15,6 +15,8 @@ pub(crate) struct Ended {
     started: Vec<String>,
     /// The units that systemd was told to start or restart. A later command may have ended them, under a condition.
     pub launched: Vec<String>,
+    /// The units that were told to read their files again. That may end them, too.
+    pub reloaded: Vec<String>,
     /// The units that it was told to stop or restart, also as patterns.
     pub interrupted: Vec<String>,
     /// The units that were disabled or masked. That stops none.
@@ -33,6 +35,13 @@ impl Ended {
     pub fn by<'t>(texts: impl IntoIterator<Item = &'t str>) -> Ended {
         let (mut ended, mut containers) = (Ended::default(), Vec::new());
         for text in texts {
+            for order in read_orders(text).iter().flatten() {
+                if order.kind == OrderKind::Reload {
+                    ended
+                        .reloaded
+                        .extend(order.units.iter().map(|unit| full_name(unit)));
+                }
+            }
             let reading = read_command(&CommandText::given(text, 0));
             let here = reading
                 .commands
@@ -120,12 +129,7 @@ impl Ended {
             return;
         };
         for name in names {
-            let has_type = UNIT_TYPES.split(' ').any(|it| name.ends_with(it));
-            let unit = if has_type {
-                name.to_owned()
-            } else {
-                format!("{name}.service")
-            };
+            let unit = full_name(name);
             if action != "start" {
                 self.interrupted.push(unit.clone());
             }
@@ -172,6 +176,14 @@ impl Ended {
         !self.started.iter().any(|it| fits(it, name))
             && (self.names.iter().any(|it| fits(it, name)) || self.processes.iter().any(|it| it.names(name)))
     }
+}
+
+/// The name under which systemd and its journal know a unit.
+pub(crate) fn full_name(unit: &str) -> String {
+    if UNIT_TYPES.split(' ').any(|ending| unit.ends_with(ending)) {
+        return unit.to_owned();
+    }
+    format!("{unit}.service")
 }
 
 /// Without `.service`, a folder's last slash, or an address's prefix length.

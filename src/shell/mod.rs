@@ -37,12 +37,12 @@ pub(crate) use clients::{ClientRule, changes_through_client, names_client};
 pub(crate) use disruption::{
     Disruption, Opacity, find_disruptions, installs, may_disturb_host, opacity, upgrades,
 };
-pub(crate) use ended::{Ended, starts_units};
+pub(crate) use ended::{Ended, full_name, starts_units};
 pub(crate) use harmless::{CarriedOut, find_carried_out, is_harmless, is_harmless_text};
 pub(crate) use letters::LookAlike;
 pub(crate) use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{LossKind, find_losses, is_complaint, is_one_command, take_place, take_warnings};
-pub(crate) use orders::{Order, OrderKind, read_orders};
+pub(crate) use orders::{Order, OrderKind, read_orders, without_orders};
 pub(crate) use pipes::{PartRule, has_checked_pipe};
 pub(crate) use position::place_values;
 pub(crate) use power::{find_power_command, is_elsewhere, reboots_now, takes_down};

@@ -22,9 +22,7 @@ pub(crate) struct Order {
 
 /// The statements of a command in their order; `None` stands for one that does anything else.
 pub(crate) fn read_orders(text: &str) -> Vec<Option<Order>> {
-    let statements = text.split(['\n', ';']).flat_map(|it| it.split("&&"));
-    let statements = statements.map(str::trim).filter(|it| !it.is_empty());
-    let mut orders = Vec::from_iter(statements.map(read_statement));
+    let mut orders: Vec<_> = statements_of(text).map(read_statement).collect();
     if orders.iter().all(Option::is_none) {
         return vec![None];
     }
@@ -39,6 +37,23 @@ pub(crate) fn read_orders(text: &str) -> Vec<Option<Order>> {
         order.take_if(|it| !sent.contains(&(it.kind, it.units.clone())));
     }
     orders
+}
+
+/// The other statements of a command, if it has an order.
+pub(crate) fn without_orders(text: &str) -> Option<String> {
+    let orders = read_orders(text);
+    let others = statements_of(text)
+        .zip(&orders)
+        .filter(|(_, order)| order.is_none());
+    let others: Vec<&str> = others.map(|(statement, _)| statement).collect();
+    orders.iter().any(Option::is_some).then(|| others.join("\n"))
+}
+
+fn statements_of(text: &str) -> impl Iterator<Item = &str> {
+    let statements = text.split(['\n', ';']).flat_map(|part| part.split("&&"));
+    statements
+        .map(str::trim)
+        .filter(|statement| !statement.is_empty())
 }
 
 fn read_statement(text: &str) -> Option<Order> {

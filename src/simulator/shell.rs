@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::assumed::{is_beyond_model, is_unknown_file};
 use super::model::Models;
 use super::task::{Progress, Task};
-use super::tools::transfers::{self, FILES};
+use super::tools::transfers::{self, FILES, SOURCE};
 use super::virtual_clock::VirtualClock;
 use super::world::World;
 use crate::shell::literal::{Block, Joint, Pipeline, Simple, Sink, Unread, read_literal};
@@ -333,6 +333,16 @@ impl Shell {
         let text = simple.words.join(" ");
         if simple.words.get(3).is_some_and(|name| **name == *FILES) && simple.words[..2] == ["sh", "-c"] {
             return self.run_program(simple.words[3..].to_vec(), input).await;
+        }
+        if let [program, file, mode] = &simple.words[..]
+            && program == SOURCE
+        {
+            return Ok(transfers::describe_source(
+                &self.world.borrow(),
+                file,
+                mode,
+                &input,
+            ));
         }
         let model = self
             .models

@@ -103,11 +103,6 @@ pub(crate) fn in_home(path: &Path) -> Cow<'_, Path> {
     }
 }
 
-/// The text of a file of this machine.
-pub(crate) fn read_local_file(path: &Path) -> std::io::Result<String> {
-    std::fs::read_to_string(in_home(path))
-}
-
 /// What follows the text of an input.
 pub(super) type Source = Box<dyn Read + Send>;
 

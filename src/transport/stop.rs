@@ -1,6 +1,8 @@
 use std::cell::Cell;
 use std::fmt;
+use std::pin::pin;
 
+use futures_util::future::{Either, select};
 use tokio::sync::Notify;
 
 /// What somebody has asked of a run from outside: to begin nothing more, and to end what only waits.
@@ -55,6 +57,26 @@ impl StopRequest {
         self.waiting.get() > 0
     }
 
+    /// `None` if somebody ends the waits first. `is_leaving`: the wait is for a host's drain.
+    pub(crate) async fn unless_ended<T>(
+        &self,
+        is_leaving: bool,
+        waiting: impl Future<Output = T>,
+    ) -> Option<T> {
+        let end = async {
+            if is_leaving {
+                select(pin!(self.waits_end()), pin!(self.leaving_ends())).await;
+            } else {
+                self.waits_end().await;
+            }
+        };
+        // Nothing keeps the signal for the next wait, so it wins if both are ready.
+        match select(pin!(end), pin!(waiting)).await {
+            Either::Left(_) => None,
+            Either::Right((done, _)) => Some(done),
+        }
+    }
+
     /// Comes when somebody wants the waits to end.
     pub(crate) async fn waits_end(&self) {
         let end = self.waits_end.notified();
@@ -70,5 +92,23 @@ struct Waiting<'s>(&'s StopRequest);
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
         self.0.waiting.set(self.0.waiting.get() - 1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn signal_wins_over_a_probe_that_ends_in_the_same_poll() {
+        let stop = StopRequest::default();
+        let reply = Notify::new();
+        let mut wait = pin!(stop.unless_ended(false, reply.notified()));
+        assert_eq!(wait.as_mut().now_or_never(), None);
+        reply.notify_one();
+        stop.end_waits();
+        assert_eq!(wait.now_or_never(), Some(None));
     }
 }

@@ -63,6 +63,8 @@ pub struct CommandLine {
     pub(crate) has_given_command: bool,
     /// Whether it is a `run` inside an expression, which a dry run must not take for a probe.
     pub(crate) is_inline_run: bool,
+    /// Whether it ends soon after its connection: it reads a file from there, or only moves files on its host.
+    pub(crate) ends_soon: bool,
 }
 
 /// What reads a command.
@@ -138,6 +140,7 @@ impl CommandLine {
             is_own: false,
             has_given_command: false,
             is_inline_run: false,
+            ends_soon: false,
         }
     }
 

@@ -77,13 +77,21 @@ impl Program {
         )
     }
 
-    /// Whether a condition is just the fact `changed`.
+    /// Whether `changed` is the fact of `files` in this module.
+    pub(crate) fn has_changed_fact(&self, module: &str) -> bool {
+        let fact = self.fact(module, CHANGED);
+        fact.is_some_and(|fact| self.origin(fact.span) == Origin::FILES)
+    }
+
+    /// Whether a condition consists of that fact, so that it cannot hold on a host without a change.
     pub(crate) fn asks_changed(&self, module: &str, condition: &Spanned<Expression>) -> bool {
         match &condition.node {
             Expression::Group(inner) => self.asks_changed(module, inner),
-            Expression::Name(name) if name == CHANGED => self
-                .fact(module, CHANGED)
-                .is_some_and(|it| self.origin(it.span) == Origin::FILES),
+            Expression::And(left, right) | Expression::Or(left, right) => {
+                self.asks_changed(module, left) && self.asks_changed(module, right)
+            }
+            Expression::Name(name) => name == CHANGED && self.has_changed_fact(module),
+            Expression::Call { name, .. } => name.node == CHANGED && self.has_changed_fact(module),
             _ => false,
         }
     }

@@ -156,6 +156,7 @@ pub(crate) fn tests_changed(script: &Script) -> bool {
                 tests(&left.node) || tests(&right.node)
             }
             Expression::Name(name) => name == CHANGED,
+            Expression::Call { name, .. } => name.node == CHANGED,
             _ => false,
         }
     }

@@ -30,6 +30,20 @@ pub enum EffectError {
         at: Span,
     },
 
+    /// A `changed` that no step of its block can make hold.
+    #[error("this `changed` can never hold: its block has no {lack} before it")]
+    #[diagnostic(
+        code(check::never_changed),
+        help("`changed` sees only the earlier steps of its own `on`; put both steps into one block")
+    )]
+    NeverChanged {
+        /// The steps that could.
+        lack: &'static str,
+        /// Where.
+        #[label("always no")]
+        at: Span,
+    },
+
     /// A loop over a list that has no items.
     #[error("this loop has an empty list")]
     #[diagnostic(code(check::empty_list), help("add an item to the list, or delete the loop"))]

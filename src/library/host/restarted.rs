@@ -33,10 +33,12 @@ pub(crate) struct RestartedUnit {
     former_launch: Option<String>,
     /// When it became active. Before version 235 systemd counts no crashes, so only that shows one.
     active_since: Option<u64>,
+    /// Whether it was only reloaded, so that the time since its start proves nothing.
+    is_reloaded: bool,
 }
 
 impl RestartedUnit {
-    /// A unit that must run, and that has crashed so often. A restart sets that count back to 0.
+    /// A unit that must run, and that has crashed so often.
     pub fn running(crashes: u64) -> RestartedUnit {
         RestartedUnit {
             crashes: Some(crashes),
@@ -49,11 +51,35 @@ impl RestartedUnit {
     pub fn before_command(name: &str, before: &HostState) -> Option<RestartedUnit> {
         let unit = before.unit(name)?;
         Some(RestartedUnit {
+            // A restart sets the count back, unless it arrives during a crash loop. Then `count_from` has the answer.
             crashes: Some(0),
             has_run: unit.runs(),
             former_launch: unit.0.get(LAUNCHED).cloned(),
             ..RestartedUnit::default()
         })
+    }
+
+    /// A unit that a command is about to reload; `None` unless it runs.
+    pub fn before_reload(name: &str, before: &HostState) -> Option<RestartedUnit> {
+        let unit = before.unit(name).filter(|unit| unit.runs())?;
+        Some(RestartedUnit {
+            is_reloaded: true,
+            ..RestartedUnit::running(unit.restarts())
+        })
+    }
+
+    pub fn has_crashed(name: &str, state: &HostState) -> bool {
+        state.unit(name).is_some_and(|unit| unit.restarts() > 0)
+    }
+
+    /// Up to version 256, systemd keeps the count of a unit that waits for its next try (`service_stop` in its service.c).
+    /// So only a rise after the command is a crash.
+    pub fn count_from(&mut self, name: &str, after: &HostState) {
+        self.crashes = after.unit(name).map(|unit| unit.restarts());
+    }
+
+    pub fn is_reloaded(&self) -> bool {
+        self.is_reloaded
     }
 
     /// A unit of which nothing is known, not even that it exists.

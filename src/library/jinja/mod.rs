@@ -3,13 +3,15 @@
 mod filters;
 mod variables;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, LazyLock};
 
 use minijinja::syntax::SyntaxConfig;
 use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
 use regex::Regex;
 
+use super::LocalFiles;
 use crate::inventory::{Inventory, NodeName};
 use crate::value::Value;
 use variables::Variables;
@@ -20,8 +22,26 @@ const FUEL: u64 = 100_000_000;
 /// A first line that sets options of the engine.
 const HEADER: &str = "#jinja2:";
 
-/// Reads a file of this machine.
-pub(crate) type ReadFile = fn(&Path) -> std::io::Result<String>;
+pub(crate) struct Rendering {
+    pub text: Result<String, RenderError>,
+    /// The template and its includes, as far as they were read.
+    pub files: Vec<PathBuf>,
+}
+
+/// Reads the files of one rendering, and lists them.
+struct Reader {
+    files: Arc<dyn LocalFiles>,
+    read: Sender<PathBuf>,
+}
+
+impl Reader {
+    fn read(&self, path: &Path) -> std::io::Result<String> {
+        let file = self.files.text(path)?;
+        // The receiver outlives the rendering.
+        let _ = self.read.send(path.to_owned());
+        Ok(as_jinja_reads(&file.text))
+    }
+}
 
 /// Why a template gives no text.
 #[derive(Debug, Clone)]
@@ -35,21 +55,38 @@ pub(crate) enum RenderError {
 
 /// `values` are the runbook's variables, the oldest first.
 pub(crate) fn render(
-    (file, read): (&str, ReadFile),
+    file: &str,
+    files: &Arc<dyn LocalFiles>,
+    inventory: &Arc<Inventory>,
+    node: &NodeName,
+    values: &[(&str, &Value)],
+) -> Rendering {
+    let (read, paths) = channel();
+    let reader = Reader {
+        files: files.clone(),
+        read,
+    };
+    Rendering {
+        text: render_text(file, reader, inventory, node, values),
+        files: paths.try_iter().collect(),
+    }
+}
+
+fn render_text(
+    file: &str,
+    reader: Reader,
     inventory: &Arc<Inventory>,
     node: &NodeName,
     values: &[(&str, &Value)],
 ) -> Result<String, RenderError> {
     let unreadable = |error| RenderError::Unreadable(format!("the template {file} cannot be read: {error}"));
-    let whole = read(Path::new(file))
-        .map(|it| as_jinja_reads(&it))
-        .map_err(unreadable)?;
+    let whole = reader.read(Path::new(file)).map_err(unreadable)?;
     let (options, source) = match whole.strip_prefix(HEADER) {
         Some(rest) => rest.split_once('\n').unwrap_or((rest, "")),
         None => ("", whole.as_str()),
     };
     let faulty = |why| RenderError::Faulty(format!("{file}:1: {why}"), None);
-    let environment = make_environment(read_options(options).map_err(faulty)?, file, read);
+    let environment = make_environment(read_options(options).map_err(faulty)?, file, reader);
     let variables = Variables::new(environment, inventory.clone(), values);
     let skipped = usize::from(source.len() < whole.len());
     let mut source = source.to_owned();
@@ -136,7 +173,7 @@ fn read_options(options: &str) -> Result<SyntaxConfig, String> {
     syntax.build().map_err(|error| error.to_string())
 }
 
-fn make_environment(syntax: SyntaxConfig, file: &str, read: ReadFile) -> Environment<'static> {
+fn make_environment(syntax: SyntaxConfig, file: &str, reader: Reader) -> Environment<'static> {
     let mut environment = Environment::new();
     environment.set_syntax(syntax);
     environment.set_debug(true);
@@ -150,8 +187,8 @@ fn make_environment(syntax: SyntaxConfig, file: &str, read: ReadFile) -> Environ
     });
     let folder = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
     environment.set_loader(move |name| {
-        let text = read(&folder.join(name)).or_else(|_| read(Path::new(name)));
-        Ok(text.ok().map(|it| as_jinja_reads(&it)))
+        let beside = reader.read(&folder.join(name));
+        Ok(beside.or_else(|_| reader.read(Path::new(name))).ok())
     });
     filters::add_to(&mut environment);
     environment

@@ -187,6 +187,13 @@ unit_stop() {
     send "$@"
 }
 
+# Up to version 256, systemd keeps the count of crashes if the start arrives during a crash loop. Only a rise is a crash.
+forget_crashes() {
+    for unit in $units; do
+        case $(property NRestarts "$unit") in [1-9]*) send systemctl reset-failed "$unit" 2>/dev/null ;; esac
+    done
+}
+
 unit_start() {
     since=$(date +%s)
     read_note
@@ -211,7 +218,7 @@ unit_start() {
     fi
     status=$? cause=''
     if [ $status -eq 1 ] && sound_ones_run && sound_ones_are_new; then status=0; fi
-    [ $status -ne 0 ] || { rm -f "$note"; return 0; }
+    [ $status -ne 0 ] || { rm -f "$note"; forget_crashes; return 0; }
     [ -z "$pattern" ] || { mkdir -p "$notes" && : >>"$note"; }
     # systemctl only points to the log, so print the unit's own last words.
     for unit in $units; do

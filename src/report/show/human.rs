@@ -21,6 +21,7 @@ use crate::report::summary::{describe_owed, describe_stopped, draw_ledger};
 use crate::report::wording::write_step;
 use crate::report::{Ledger, LiveReport, Paint, ReportStyle, neutralise_text};
 use crate::transport::StepPath;
+use crate::value::name_command;
 
 /// Width of the column that says what a line is about.
 const WIDTH: usize = 10;
@@ -289,7 +290,7 @@ pub(super) fn describe_settled(settled: &Settled) -> String {
     };
     format!(
         "outcome determined: `{}`{}: {done}; {}",
-        settled.command,
+        name_command(&settled.command),
         on_node(settled.node.as_deref()),
         settled.by
     )
@@ -330,7 +331,8 @@ pub(super) fn open_matters(account: &Account) -> Vec<(&'static str, String)> {
     }
     for sent in account.open_acts() {
         let on = sent.node.as_deref().unwrap_or("the machine that ran the script");
-        let text = format!("`{}` on {on}: sent, no answer ({})", sent.command, sent.path);
+        let command = name_command(&sent.command);
+        let text = format!("`{command}` on {on}: sent, no answer ({})", sent.path);
         open.push(("sent", text));
     }
     let replay = Replay::of(account);

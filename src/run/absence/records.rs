@@ -57,7 +57,7 @@ impl Records<'_, '_> {
     }
 
     /// The same for two runs with the same steps and arguments.
-    pub(super) fn job(&self) -> &str {
+    pub fn job(&self) -> &str {
         self.0.out.job.get_or_init(|| {
             let steps = steps_within(&self.0.plan.steps).map(|it| describe_step(&it.kind));
             let arguments = self

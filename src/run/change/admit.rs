@@ -11,7 +11,8 @@ use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::gate::forecast::{Departure, Forecast};
 use crate::run::gate::overrides::{ADMISSION, budget_name};
 use crate::shell::Opacity;
-use crate::syntax::{CommandCall, ServiceAction, SimpleWord};
+use crate::syntax::{CommandCall, ServiceAction, SimpleWord, Written};
+use crate::value::Truth;
 
 /// The part of a path for the steps by which a host leaves its pools for its whole block.
 const DRAIN: &str = "out of its pools";
@@ -78,8 +79,11 @@ impl HostChange<'_, '_> {
     }
 
     /// At `if changed`: makes up for the drain that was put off. Returns the place for the steps that follow.
-    pub async fn drain_after_change(&self) -> Result<ExecutionContext, Interrupt> {
-        let has_changed = self.has_changed_files();
+    pub async fn drain_after_change(&self, condition: &Written) -> Result<ExecutionContext, Interrupt> {
+        let truth = self
+            .run
+            .measured(self.context, |evaluator, frame| evaluator.truth(frame, condition));
+        let has_changed = truth.await? != Truth::No;
         let Some(block) = self.log().undrained.take_if(|_| has_changed) else {
             return Ok(self.context.clone());
         };

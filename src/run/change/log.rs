@@ -3,14 +3,16 @@
 use std::cell::RefMut;
 
 use super::HostChange;
+use super::pending::{Effect, PendingChange};
 use super::pools::Return;
 use crate::check::Origin;
 use crate::check::conventions::{ON_CHANGING_BLOCK, is_called_by_name};
 use crate::plan::{ServiceTarget, StepId};
 use crate::run::act::{Act, CompletionCheck};
+use crate::run::cleanup::Cleanup;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
-use crate::shell::{Order, OrderKind, read_orders};
+use crate::shell::{Order, OrderKind, only_looks, read_orders, without_orders};
 use crate::transport::StepPath;
 use crate::value::CommandLine;
 
@@ -18,8 +20,12 @@ use crate::value::CommandLine;
 pub(in crate::run) struct ChangeLog {
     /// Whether anything in the block has acted, also on another machine or by hand.
     pub(super) has_acted: bool,
-    /// Whether a `copy`, `template` or `install` has.
-    has_changed_files: bool,
+    /// What `copy`, `template` and `install` have changed, or have found unfinished.
+    pub(super) pending: Vec<PendingChange>,
+    /// The steps by which the host forgets those, if a failure has come first.
+    pub(super) put_off: Vec<Cleanup>,
+    /// Whether the module `packages` has acted.
+    pub(super) has_changed_packages: bool,
     /// The conditions that have held for their time since the last act.
     held: Vec<String>,
     /// The place of a block whose drain waits for `if changed`.
@@ -29,13 +35,21 @@ pub(in crate::run) struct ChangeLog {
     pub(super) activations: Vec<Activation>,
     /// The units that the block has stopped at any time.
     pub(super) stopped: Vec<String>,
-    /// The commands that have succeeded and that no `undo` of the runbook has followed.
-    pub(super) unreverted: Vec<CommandLine>,
+    /// The commands whose effect quorate cannot take back.
+    pub(super) commands: Vec<SentCommand>,
     pub(super) has_reverted: bool,
     /// The returns that wait for the check or for the rollback.
     pub(super) waiting: Vec<Return>,
     /// Whether the host has left its pools, and is back in them.
     pub(super) has_returned: bool,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct SentCommand {
+    pub command: CommandLine,
+    pub has_succeeded: bool,
+    /// Whether an `undo` of the runbook has run since.
+    pub is_followed_by_undo: bool,
 }
 
 /// A reload or restart, or a start after a stop.
@@ -46,7 +60,8 @@ pub(super) struct Activation {
     /// `None` for a command.
     pub service: Option<ServiceTarget>,
     /// Its place among the changes.
-    number: usize,
+    pub number: usize,
+    pub as_root: bool,
     /// Whether an `undo` has changed what it has read.
     pub is_stale: bool,
 }
@@ -59,9 +74,18 @@ pub(in crate::run) fn note_acting(run: &Executor<'_>, context: &ExecutionContext
         log.has_acted = true;
         log.held.clear();
     }
-    let origin = run.plan.program.origin(context.span);
-    if [Origin::FILES, Origin::PACKAGES].contains(&origin) && !context.is_cleanup {
-        HostChange::of(run, context).inspect(|it| it.note_file_change());
+    let mut state = run.state.borrow_mut();
+    let log = state.changes.get_mut(&context.body());
+    let Some(log) = log.filter(|_| context.undo.is_none()) else {
+        return;
+    };
+    match run.plan.program.origin(context.span) {
+        // The `else` of its `undo` belongs to the same change.
+        Origin::FILES if !log.pending.iter().any(|change| change.is_at(context)) => {
+            log.pending.extend(PendingChange::of(context));
+        }
+        Origin::PACKAGES if !context.is_cleanup => log.has_changed_packages = true,
+        _ => {}
     }
 }
 
@@ -78,11 +102,6 @@ impl HostChange<'_, '_> {
         log.map_or(0, |it| it.sent.len())
     }
 
-    /// The fact `changed`.
-    pub fn has_changed_files(&self) -> bool {
-        self.log().has_changed_files
-    }
-
     pub fn has_held(&self, condition: &str) -> bool {
         self.log().held.iter().any(|it| it == condition)
     }
@@ -91,13 +110,10 @@ impl HostChange<'_, '_> {
         self.log().held.push(condition.to_owned());
     }
 
-    pub fn note_file_change(&self) {
-        self.log().has_changed_files = true;
-    }
-
     /// Notes a change that has reached the host, also if it has failed there.
     pub fn note(&self, act: &Act, has_succeeded: bool) {
-        let (context, program) = (self.context, &self.run.plan.program);
+        let context = self.context;
+        let program = &self.run.plan.program;
         let is_added = |part: &str| is_called_by_name(part) || part.starts_with(ON_CHANGING_BLOCK);
         if context.is_hook
             || context.path.parts().any(is_added)
@@ -115,22 +131,29 @@ impl HostChange<'_, '_> {
         };
         let orders = match service {
             Some(service) => vec![Some(self.order_to(service, kind))],
-            None if is_copy => vec![None],
+            None if is_copy => return self.log().note_copy(context, has_succeeded),
             None => read_orders(act.command.as_str()),
         };
-        if !is_copy {
-            self.run.gate().host_watch().note_change(self.node);
-        }
+        self.run.gate().host_watch().note_change(self.node);
         let mut log = self.log();
         log.sent.push(context.step);
+        let rereads = |order: &Order| match order.kind {
+            OrderKind::Stop => false,
+            OrderKind::Start => order.units.iter().any(|unit| log.stopped.contains(unit)),
+            OrderKind::Reload | OrderKind::Restart => !order.units.is_empty(),
+        };
+        let is_reboot = matches!(act.settles, CompletionCheck::NewBoot(_));
+        if has_succeeded && (is_reboot || orders.iter().flatten().any(rereads)) {
+            log.note_effect(Effect::Reread);
+        }
         for order in orders {
             match (order, context.undo) {
-                (Some(order), _) if context.outage.is_none() => log.add(context, order, service),
+                (Some(order), _) if context.outage.is_none() => log.add(context, act, order, service),
                 (Some(_), _) => {}
-                (None, Some(undo)) => log.revert(undo.since, is_copy),
-                (None, None) if is_copy || context.is_cleanup || !has_succeeded => {}
-                (None, None) if log.unreverted.last() == Some(&act.command) => {}
-                (None, None) => log.unreverted.push(act.command.clone()),
+                (None, _) if others_only_look(act.command.as_str()) => {}
+                (None, Some(undo)) => log.note_undo(undo.since),
+                (None, None) if context.is_cleanup => {}
+                (None, None) => log.note_command(&act.command, has_succeeded),
             }
         }
     }
@@ -148,7 +171,7 @@ impl HostChange<'_, '_> {
 }
 
 impl ChangeLog {
-    fn add(&mut self, context: &ExecutionContext, order: Order, service: Option<&ServiceTarget>) {
+    fn add(&mut self, context: &ExecutionContext, act: &Act, order: Order, service: Option<&ServiceTarget>) {
         let is_covered = |earlier: &Activation| {
             let units = &earlier.order.units;
             units.iter().all(|it| order.units.contains(it)) && units.is_empty() == order.units.is_empty()
@@ -175,6 +198,7 @@ impl ChangeLog {
             order,
             service: service.cloned(),
             number: self.sent.len(),
+            as_root: act.command.runs_as_root(context.as_root),
             is_stale,
         });
     }
@@ -189,13 +213,57 @@ impl ChangeLog {
         !self.stopped.iter().all(runs)
     }
 
-    fn revert(&mut self, since: usize, is_copy: bool) {
-        self.has_reverted = true;
-        if !is_copy {
-            self.unreverted.clear();
+    /// A copy, its restore, or the step after which the host forgets it.
+    fn note_copy(&mut self, context: &ExecutionContext, has_succeeded: bool) {
+        self.sent.push(context.step);
+        let at = self.pending.iter().rposition(|change| change.is_at(context));
+        let Some(change) = at.map(|at| &mut self.pending[at]) else {
+            return;
+        };
+        let is_first_step = change.is_first_step(context);
+        if is_first_step && !has_succeeded {
+            // It takes back its own work.
+            self.pending.retain(|change| !change.is_first_step(context));
+        } else if let Some(undo) = context.undo.filter(|_| !is_first_step && !change.is_restored) {
+            change.is_restored = has_succeeded;
+            change.effect = Effect::None;
+            self.revert(undo.since);
         }
+    }
+
+    pub(super) fn note_effect(&mut self, effect: Effect) {
+        for change in &mut self.pending {
+            change.effect = change.effect.max(effect);
+        }
+    }
+
+    fn note_command(&mut self, command: &CommandLine, has_succeeded: bool) {
+        let last = self.commands.pop_if(|last| last.command == *command);
+        self.commands.push(SentCommand {
+            command: command.clone(),
+            has_succeeded: has_succeeded || last.is_some_and(|last| last.has_succeeded),
+            is_followed_by_undo: false,
+        });
+    }
+
+    /// A command in an `undo` of the runbook.
+    fn note_undo(&mut self, since: usize) {
+        for command in &mut self.commands {
+            command.is_followed_by_undo = true;
+        }
+        self.note_effect(Effect::Undo);
+        self.revert(since);
+    }
+
+    fn revert(&mut self, since: usize) {
+        self.has_reverted = true;
         for activation in &mut self.activations {
             activation.is_stale |= activation.number > since;
         }
     }
+}
+
+/// Whether a command is known only to look, apart from its orders to services: `nginx -t && systemctl reload nginx`.
+fn others_only_look(command: &str) -> bool {
+    only_looks(command) || without_orders(command).is_some_and(|rest| only_looks(&rest))
 }

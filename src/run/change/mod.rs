@@ -8,12 +8,18 @@
 //! | check | here: `works`, the comparison and the flaws, then the return, then the first host's watch | roll back |
 //! | roll back | `rollback`, from what `log` has noted | the host stays out |
 //! | commit | here: the undos are discarded, and the backups deleted | roll back |
+//!
+//! Until its commit or the end of its rollback, the host itself remembers a change; see `pending`.
 
 mod admit;
 pub(super) mod log;
+pub(super) mod own_probes;
+pub(super) mod pending;
 pub(super) mod pools;
 mod rollback;
+mod summary;
 mod survey;
+mod units;
 
 use std::cell::RefCell;
 
@@ -59,6 +65,12 @@ impl<'c, 'w> HostChange<'c, 'w> {
         let mut checks = self.find(&cleanups, Stage::Check);
         if !has_failed(&outcome) {
             outcome = Box::pin(self.check(outcome, &cleanups, (on, is_nested))).await;
+        }
+        if !has_failed(&outcome) {
+            // The backups go last, since the `else` of an `undo` may still fail.
+            let is_own = |cleanup: &mut Cleanup| !cleanup.is_of_pending(run.plan);
+            let own = cleanups.borrow_mut().extract_if(.., is_own).collect();
+            outcome = run.clean_up(outcome, RefCell::new(own)).await;
         }
         if !has_failed(&outcome) {
             outcome = run.clean_up(outcome, RefCell::new(cleanups.take())).await;
@@ -126,7 +138,8 @@ impl<'c, 'w> HostChange<'c, 'w> {
         }
         outcome = run.clean_up(outcome, self.take(cleanups, Stage::Watch)).await;
         if outcome.is_ok() && self.context.path.bodies().count() == 1 && !self.context.is_cleanup {
-            Box::pin(run.gate().watch().after_block(self.context, on)).await?;
+            let watch = run.gate().watch();
+            Box::pin(watch.after_block(self.context, on, self.owes_rollback())).await?;
         }
         outcome
     }

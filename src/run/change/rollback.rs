@@ -1,10 +1,10 @@
 //! Brings a host back to its old state: the undos run, its services read the restored files, and it is checked again.
 
 use super::log::Activation;
+use super::pending::Effect;
 use super::{HostChange, has_failed};
 use crate::diagnostic::Spanned;
-use crate::evaluate::abbreviate;
-use crate::journal::{CaughtBy, DebtKind, EventKind, HOST_STATE, RunFailureKind};
+use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailureKind};
 use crate::plan::{Step, StepKind, describe_step, is_take_out, steps_within};
 use crate::run::cleanup::{Cleanup, Cleanups, Due, Stage};
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome, Undoing};
@@ -30,6 +30,7 @@ impl HostChange<'_, '_> {
             return outcome;
         }
         if self.owes_rollback() && run.decided.get() != Some(Decision::Stop) {
+            self.show_logs().await;
             self.leave_again().await;
             if checks.is_empty() {
                 checks = self.checks_of_pools();
@@ -49,6 +50,7 @@ impl HostChange<'_, '_> {
                 run.records().forget_crash(self.node);
             }
         }
+        self.end_rollback(&outcome).await;
         outcome = self.return_waiting(outcome).await;
         self.tell_state(&outcome).await;
         outcome
@@ -60,7 +62,14 @@ impl HostChange<'_, '_> {
             return outcome;
         }
         let outcome = self.repeat_activations(outcome).await;
+        self.end_rollback(&outcome).await;
         self.return_waiting(outcome).await
+    }
+
+    async fn end_rollback(&self, outcome: &StepOutcome) {
+        if !self.run.must_wait(outcome) && !self.has_undo_left() {
+            Box::pin(self.forget_restored()).await;
+        }
     }
 
     /// A place for a step of the rollback. Its path counts as that of an `undo`.
@@ -98,9 +107,17 @@ impl HostChange<'_, '_> {
                 is_repetition: true,
                 ..Undoing::default()
             });
-            if let Err(Interrupt::RunFailure(failure)) =
-                Box::pin(self.repeat(there.clone(), &activation)).await
+            let mut repeated = Box::pin(self.repeat(there.clone(), &activation)).await;
+            if repeated.is_err()
+                && let Some(start) = self.start_instead(&activation)
             {
+                self.warn(&there, repeated);
+                repeated = Box::pin(self.repeat(there.further("start"), &start)).await;
+            }
+            if repeated.is_ok() && !activation.order.units.is_empty() {
+                self.log().note_effect(Effect::Reread);
+            }
+            if let Err(Interrupt::RunFailure(failure)) = repeated {
                 let fault = "it may not run what its disk has".to_owned();
                 run.records().note_fault(self.node, fault);
                 outcome = run.fail_cleanup(outcome, (&there.place(), DebtKind::Undo), *failure);
@@ -156,7 +173,7 @@ impl HostChange<'_, '_> {
         is_well
     }
 
-    fn warn(&self, there: &ExecutionContext, outcome: Result<(), Interrupt>) {
+    pub(super) fn warn(&self, there: &ExecutionContext, outcome: Result<(), Interrupt>) {
         if let Err(Interrupt::RunFailure(failure)) = outcome {
             self.run.record(EventKind::Caught {
                 place: there.place(),
@@ -167,7 +184,7 @@ impl HostChange<'_, '_> {
     }
 
     /// Whether an `undo` of the block has failed, or was not wanted.
-    fn has_undo_left(&self) -> bool {
+    pub(super) fn has_undo_left(&self) -> bool {
         let (state, body) = (self.run.state.borrow(), &self.context.path);
         let mut failed = state.failed_cleanups.iter().map(|(path, _)| path);
         let mut left = state
@@ -175,42 +192,6 @@ impl HostChange<'_, '_> {
             .iter()
             .filter(|it| it.debt.kind == DebtKind::Undo);
         left.any(|it| it.place.path.is_in(body)) || failed.any(|it| it.is_in(body) && it.keyword() == "undo")
-    }
-
-    /// Says for the summary which state the host has, and whether it serves.
-    async fn tell_state(&self, outcome: &StepOutcome) {
-        let (run, log) = (self.run, self.log().clone());
-        let mut text = match (&log.unreverted[..], log.has_reverted) {
-            _ if run.is_history(self.context) => return,
-            // The prompt lists what a line has left by itself.
-            (_, false) if !run.is_runbook => return,
-            _ if log.has_left_stopped() || self.has_undo_left() => "not rolled back".to_owned(),
-            ([], false) => return,
-            (_, false) => "not rolled back".to_owned(),
-            ([], true) => "rolled back to the old state".to_owned(),
-            (commands, true) => {
-                let commands = Vec::from_iter(commands.iter().map(|it| format!("`{}`", abbreviate(it))));
-                format!("rolled back, except {}", commands.join(", "))
-            }
-        };
-        let there = self.context.comparing(self.node, self.context.as_root);
-        let mut roles = run.roles_of(self.node);
-        roles.retain(|it| run.plan.program.has_specific_budget(&it.service) && it.service.members.is_some());
-        let is_known = matches!(
-            kind_of(outcome),
-            Some(RunFailureKind::Failed | RunFailureKind::Refused)
-        );
-        if is_known && !roles.is_empty() {
-            let mut serves = true;
-            for role in &roles {
-                let is_out = run.plan.program.is_pool_membership(&role.service)
-                    && run.gate().tokens_of(role).contains(self.node);
-                serves = serves && !is_out && run.gate().is_member_up(&there, role, self.node).await;
-            }
-            text += if serves { "; serves" } else { "; does not serve" };
-        }
-        let place = self.context.further(HOST_STATE).place();
-        run.record(EventKind::Note { place, text });
     }
 
     /// Whether a step of an `undo` would repeat a reload or restart that never ran.
@@ -266,7 +247,7 @@ fn work_in(steps: &[Step]) -> Vec<&Step> {
     found
 }
 
-fn kind_of(outcome: &StepOutcome) -> Option<RunFailureKind> {
+pub(super) fn kind_of(outcome: &StepOutcome) -> Option<RunFailureKind> {
     match outcome {
         Err(Interrupt::RunFailure(failure)) => Some(failure.kind),
         _ => None,

@@ -26,7 +26,7 @@ pub(super) async fn read_host(
     }
 }
 
-pub(super) fn may_read_as_root(run: &Executor<'_>, there: &ExecutionContext) -> bool {
+pub(in crate::run) fn may_read_as_root(run: &Executor<'_>, there: &ExecutionContext) -> bool {
     let installation = &run.plan.inventory.installation;
     let may_become = |node| installation.root.contains(node) || installation.root_for_modules.contains(node);
     there.as_root || there.node().is_some_and(may_become)
@@ -55,7 +55,7 @@ pub(super) async fn why_no_login(
 }
 
 /// The last lines that these units have logged, each after a line end.
-pub(super) async fn read_logs(
+pub(in crate::run) async fn read_logs(
     run: &Executor<'_>,
     there: &ExecutionContext,
     units: &[&str],

@@ -47,7 +47,7 @@ mod dependents;
 mod excuses;
 mod flaws;
 pub(super) mod forecast;
-mod host_reading;
+pub(super) mod host_reading;
 pub(super) mod host_watch;
 pub(super) mod inhibitors;
 mod members;

@@ -13,7 +13,7 @@ use crate::run::start::run_executor;
 use crate::run::step_cache::CacheCursor;
 use crate::run::{Ending, RunOptions};
 use crate::transport::Io;
-use crate::value::quote;
+use crate::value::{name_command, quote};
 
 /// Where a run is written down.
 #[derive(Clone, Copy)]
@@ -186,11 +186,13 @@ impl RunOutcome {
 
 /// A command line by which a person says that an act was done.
 fn example_mark(run: &str, act: &StillUnknown) -> String {
-    let (step, node) = (quote(&act.request), act.node.as_deref().unwrap_or("-"));
+    let step = quote(name_command(&act.request));
+    let node = act.node.as_deref().unwrap_or("-");
     format!("quorate resume {run} --mark done {step} {node} 'why'")
 }
 
 fn describe_unknown(act: &StillUnknown) -> String {
     let node = act.node.as_deref().unwrap_or("the local machine");
-    format!("  on {node}: `{}`: {} ({})", act.request, act.why, act.path)
+    let command = name_command(&act.request);
+    format!("  on {node}: `{command}`: {} ({})", act.why, act.path)
 }

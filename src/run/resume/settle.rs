@@ -58,6 +58,7 @@ impl Settler<'_, '_> {
                 let look = async || self.ask_guard(&there, test).await;
                 self.settle_by_looking(&there, end, look).await
             }
+            CompletionCheck::Needless => (Some(false), "it is safe to repeat".to_owned()),
             CompletionCheck::NewBoot(before) => self.settle_by_boot(&there, before, end).await,
             CompletionCheck::Repetition(_) | CompletionCheck::Nobody => (None, String::new()),
         };
@@ -101,6 +102,10 @@ impl Settler<'_, '_> {
             if is_done == Some(true) || now >= end || silent_since.is_some_and(|it| now >= it + patience) {
                 progress.end(is_done == Some(true));
                 return (is_done, why);
+            }
+            if self.run.options.stop_requested.is_made() {
+                progress.end(false);
+                return (None, "it may still be running".to_owned());
             }
             progress.report(why);
             self.run

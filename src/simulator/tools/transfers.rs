@@ -7,22 +7,32 @@ use super::trees;
 use crate::inventory::matches_glob;
 use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
+use crate::transport::Outcome;
 
 /// The name by which the module calls its programs.
 pub(in crate::simulator) const FILES: &str = "quorate-files";
 
-/// Runs one of them. Simulated nodes keep neither owners nor modes.
+/// The probe by which it asks for a local file or folder.
+pub(in crate::simulator) const SOURCE: &str = "quorate-source";
+
+/// For a template, `input` has a line and then the rendered text.
+pub(in crate::simulator) fn describe_source(world: &World, path: &str, mode: &str, input: &str) -> Outcome {
+    let found = match input.split_once('\n') {
+        Some((_, rendered)) => Ok(format!("file {} - 644 - -\n", hash(rendered))),
+        None => trees::describe_own(world, path, mode)
+            .map(|[kind, sum, mode, names]| format!("{kind} {sum} {sum} {mode} - {names}\n")),
+    };
+    match found {
+        Ok(line) => Outcome::of(0, line, String::new()),
+        Err(why) => Outcome::of(1, String::new(), why + "\n"),
+    }
+}
+
+/// Runs one of them. Simulated nodes keep neither owners nor modes, and no change is pending from an earlier run.
 pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
     let host = task.host;
     let arguments = task.arguments();
     match arguments[1.min(arguments.len())..] {
-        ["own", ..] if let Some((_, rendered)) = task.input.split_once('\n') => {
-            print(format!("file {} 644 - -\n", hash(rendered)))
-        }
-        ["own", _, _, path, mode] => match trees::describe_own(world, path, mode) {
-            Ok([kind, sum, mode, names]) => print(format!("{kind} {sum} {mode} - {names}\n")),
-            Err(why) => complain(1, why),
-        },
         ["look", target, file, sum, _, mode, asked, _, node] => {
             let target = place_file(target, file);
             if world.is_directory(host, &target) {
@@ -39,7 +49,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             };
             let slot = free_slot(world, host, &target, node);
             print(format!(
-                "{target}\n//is {state} {slot} 644\n//{target}: {change}\n"
+                "{target}\n//is {state} {slot} 644 0\n//{target}: {change}\n"
             ))
         }
         ["state", target, _, sum, ..] => print(format!("{}\n", state_of(world, host, target, sum))),
@@ -55,7 +65,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             files.insert(target.to_owned(), task.input.clone());
             quiet(0)
         }
-        ["back", target, node, slot, state] => {
+        ["back", target, node, slot, _, state] => {
             let files = &mut world.hosts[host].files;
             match files.remove(&backup(target, node, slot)) {
                 Some(former) => files.insert(target.to_owned(), former),
@@ -64,12 +74,25 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             };
             quiet(0)
         }
-        ["tidy", target, node, slot] => {
+        ["tidy", target, node, slot, ..] => {
             let backup = backup(target, node, slot);
             world.hosts[host].files.remove(&format!("{backup}/whole"));
             world.hosts[host].files.remove(&backup);
             quiet(0)
         }
+        ["is-back", target, node, slot, _, state] => {
+            let left = if state == "new" {
+                target.to_owned()
+            } else {
+                backup(target, node, slot)
+            };
+            quiet(i32::from(world.read_file(host, &left).is_some()))
+        }
+        ["is-back-in", _, _, _, target, node, slot, ..] => {
+            let mark = format!("{}/whole", backup(target, node, slot));
+            quiet(i32::from(world.read_file(host, &mark).is_some()))
+        }
+        ["pending" | "note" | "forget", ..] => quiet(0),
         ["whole", target, node, slot] => {
             let mark = format!("{}/whole", backup(target, node, slot));
             quiet(i32::from(world.read_file(host, &mark).is_none()))
@@ -89,7 +112,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
                     "existing folder gets new content"
                 };
                 print(format!(
-                    "{target}\n//is {state} {slot} - -\n//{target}/: {change}\n"
+                    "{target}\n//is {state} {slot} - - 0\n//{target}/: {change}\n"
                 ))
             }
             Err(why) => complain(1, why),
@@ -98,7 +121,7 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             trees::put(world, host, target, &backup(target, node, slot), &task.input);
             quiet(0)
         }
-        ["back-in", _, _, _, target, node, slot] => {
+        ["back-in", _, _, _, target, node, slot, ..] => {
             trees::take_back(&mut world.hosts[host], &backup(target, node, slot));
             quiet(0)
         }

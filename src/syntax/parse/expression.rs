@@ -98,6 +98,12 @@ impl<'a> Reader<'a> {
             Rule::succeeds => Expression::Succeeds(self.arguments(pair)),
             Rule::quantified => self.quantified(pair),
             Rule::row => Expression::Row(parts(pair).map(|cell| self.key_and_value(cell)).collect()),
+            Rule::changed => {
+                let mut inner = parts(pair);
+                let name = self.named(&inner.next().expect("it begins with its word"));
+                let arguments = inner.map(|path| self.expression(path)).collect();
+                Expression::Call { name, arguments }
+            }
             Rule::call => {
                 let mut inner = parts(pair);
                 let head = inner.next().expect("a call has a head");

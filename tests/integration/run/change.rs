@@ -1,16 +1,25 @@
 //! A host's block is one change. Whatever fails, a host ends wholly new or wholly old, and runs what its disk has; or it is
 //! recorded as out, and still has its old files. The judge reads only the files of the stand-ins in `tests/data/change`.
 
+use std::collections::HashSet;
 use std::fs;
 use std::path::Path;
 
 use crate::pty::Terminal;
-use crate::support::{PROGRAM, data, is_thinly_sampled, lacks_user_namespaces, path_without_ports};
+use crate::support::{
+    PROGRAM, data, is_sampled, is_thinly_sampled, lacks_user_namespaces, path_without_ports,
+};
 
 const CHANGES: [&str; 4] = ["copy", "template", "command", "both"];
 const EFFECTS: [&str; 3] = ["reload", "restart", "script"];
 const FAULTS: [&str; 7] = ["none", "step", "works", "watch", "flaw", "refusal", "time-limit"];
 const WAYS: [&str; 3] = ["runbook", "prompt", "resume"];
+/// Where the step that writes the file stands.
+const PLACES: [&str; 3] = ["block", "verb", "loop"];
+/// Where the first run is killed.
+const CUTS: [&str; 3] = ["before-restart", "check", "rollback"];
+/// What the operator does next: a resume, the same command, the same without the journal, or the same with the old source.
+const SEQUELS: [&str; 4] = ["resume", "again", "elsewhere", "reverted"];
 
 const NAMESPACES: &str = "--user --map-root-user --mount --net --pid --kill-child --mount-proc";
 
@@ -25,6 +34,9 @@ struct Row {
     effect: &'static str,
     fault: &'static str,
     way: &'static str,
+    place: &'static str,
+    /// With a cut, `way` is one of the sequels.
+    cut: Option<&'static str>,
 }
 
 impl Row {
@@ -33,15 +45,25 @@ impl Row {
         if self.effect == "script" {
             steps.push(r#"undo < run "shop apply" >"#);
         }
-        match self.change {
-            "command" => {}
-            "template" => steps.push(r#"template "conf.j2" to "state/$node/conf""#),
-            _ => steps.push(r#"copy "conf" to "state/$node/conf""#),
-        }
+        let write = match self.change {
+            "command" => r#"note "no file""#,
+            "template" => r#"template "conf.j2" to "state/$node/conf""#,
+            "folder" => r#"copy "site/" to "state/$node""#,
+            _ => r#"copy "conf" to "state/$node/conf""#,
+        };
+        let placed = match self.place {
+            "verb" => "write-it".to_owned(),
+            "loop" => format!("for turn in [one] < note $turn; {write} >"),
+            _ => write.to_owned(),
+        };
+        steps.push(&placed);
         if ["command", "both"].contains(&self.change) {
             steps.push(r#"undo < run "echo old >state/$node/link" >; run "echo new >state/$node/link""#);
         }
-        if self.way == "resume" {
+        if self
+            .cut
+            .map_or(self.way == "resume", |cut| cut == "before-restart")
+        {
             steps.push(r#"probe "shop kill-quorate""#);
         }
         let effect = match self.effect {
@@ -50,7 +72,7 @@ impl Row {
             _ => r#"run "shop apply""#,
         };
         let if_changed = format!("if changed < {effect} >");
-        steps.push(if self.change == "template" {
+        steps.push(if self.change == "template" || self.cut.is_some() {
             &if_changed
         } else {
             effect
@@ -61,12 +83,17 @@ impl Row {
             "time-limit" => Some(r#"run "shop hang" limit=1s"#),
             _ => None,
         });
-        format!("on web serially < {} >\n", steps.join("; "))
+        let verb = if self.place == "verb" {
+            format!("verb write-it() < {write} >\n")
+        } else {
+            String::new()
+        };
+        format!("{verb}on web serially < {} >\n", steps.join("; "))
     }
 
     fn new_state(self) -> &'static str {
         match self.change {
-            "copy" | "template" => "new old",
+            "copy" | "template" | "folder" => "new old",
             "command" => "old new",
             _ => "new new",
         }
@@ -82,6 +109,7 @@ impl Row {
         // With the fault `same`, the first host has its file already.
         let is_same = format!("{} and inventory_hostname == 'w1'", self.fault == "same");
         write("conf.j2", &format!("{{{{ 'old' if {is_same} else 'new' }}}}\n"));
+        write("state/cut", &format!("{}\n", self.cut.unwrap_or_default()));
         write("work.runbook", &self.runbook());
         // The budget refuses a restart while the other host is down.
         let is_budget = (self.fault, self.effect) == ("refusal", "restart");
@@ -102,13 +130,18 @@ impl Row {
             self.type_into(&mut terminal);
         }
         let (code, screen) = terminal.end();
-        let verdict = self.judge(&folder.path().join("result"), code == Some(0));
+        let result = folder.path().join("result");
+        let verdict = match self.cut {
+            Some(_) => self.judge_sequel(&result, code == Some(0)),
+            None => self.judge(&result, code == Some(0)),
+        };
         verdict.err().map(|why| format!("{self:?}: {why}\n{screen}"))
     }
 
     /// Types the block, takes the way back if a step fails, and leaves.
     fn type_into(self, terminal: &mut Terminal) {
-        let mut keys = self.runbook().replace('\n', "\r");
+        let runbook = self.runbook();
+        let mut lines = runbook.lines();
         let mut last_row = None;
         loop {
             terminal.wait("a question", |terminal| {
@@ -125,21 +158,16 @@ impl Row {
                 } else {
                     "undo\r"
                 });
-            } else if keys.is_empty() {
-                return terminal.press("\u{4}");
+            } else if let Some(line) = lines.next() {
+                terminal.press(&format!("{line}\r"));
             } else {
-                terminal.press(&std::mem::take(&mut keys));
+                return terminal.press("\u{4}");
             }
         }
     }
 
     fn judge(self, state: &Path, has_succeeded: bool) -> Result<(), String> {
-        let read = |name: &str| {
-            fs::read_to_string(state.join(name))
-                .unwrap_or_default()
-                .trim()
-                .to_owned()
-        };
+        let read = |name: &str| read_file(state, name);
         let mut found = Vec::new();
         for host in ["w1", "w2"] {
             let disk = format!(
@@ -180,28 +208,141 @@ impl Row {
         }
         Ok(())
     }
+
+    /// Exit code 0 means that every host runs what its disk has, and only a commit may lose the old file.
+    fn judge_sequel(self, state: &Path, has_succeeded: bool) -> Result<(), String> {
+        let read = |name: &str| read_file(state, name);
+        if state.join("victim").exists() {
+            return Err("the first run was not cut".to_owned());
+        }
+        let is_good = self.fault == "none" || self.way == "reverted";
+        let has_failing_step = ["step", "refusal", "time-limit"].contains(&self.fault);
+        if has_succeeded != (is_good && !has_failing_step) {
+            return Err(format!("quorate has succeeded: {has_succeeded}"));
+        }
+        if read("old-at-cut").is_empty() || (self.fault != "none" && read("old-at-end").is_empty()) {
+            return Err("the old file of w1 is lost".to_owned());
+        }
+        for host in ["w1", "w2"] {
+            let conf = read(&format!("{host}/conf"));
+            let disk = format!("{conf} {}", read(&format!("{host}/link")));
+            let running = read(&format!("{host}/running"));
+            // Beside a command that may still run, nothing is rolled back.
+            if self.fault == "time-limit" && host == "w1" {
+                continue;
+            }
+            let expected = if self.fault == "none" && self.way != "reverted" {
+                "new"
+            } else {
+                "old"
+            };
+            // Only a run that has failed before its restart cannot know what the host runs. The host then remembers.
+            let is_remembered = !has_succeeded && !read("notes").is_empty();
+            if conf != expected || (running != disk && !is_remembered) {
+                return Err(format!("{host} has {disk} on its disk, and runs {running}"));
+            }
+        }
+        let left = read("backups") + &read("notes");
+        if has_succeeded && !left.is_empty() {
+            return Err(format!("a success has left {left}"));
+        }
+        Ok(())
+    }
+
+    /// Whether the first run comes to the cut, and the sequel can end well.
+    fn is_possible(self) -> bool {
+        let is_budget = (self.fault, self.effect) == ("refusal", "restart");
+        let is_reached = match self.cut {
+            Some("check") => ["none", "works", "watch", "flaw"].contains(&self.fault),
+            Some("rollback") => !["none", "time-limit"].contains(&self.fault),
+            _ => true,
+        };
+        // The old source does not take a command back.
+        is_reached && !is_budget && (self.change, self.way) != ("both", "reverted")
+    }
+
+    fn pairs(self) -> Vec<[(usize, &'static str); 2]> {
+        let cut = self.cut.unwrap_or_default();
+        let values = [self.change, self.effect, self.fault, self.way, self.place, cut];
+        let values: Vec<_> = values.into_iter().enumerate().collect();
+        let mut pairs = Vec::new();
+        for (axis, one) in values.iter().enumerate() {
+            pairs.extend(values[axis + 1..].iter().map(|other| [*one, *other]));
+        }
+        pairs
+    }
+}
+
+fn read_file(state: &Path, name: &str) -> String {
+    let text = fs::read_to_string(state.join(name)).unwrap_or_default();
+    text.trim().to_owned()
+}
+
+/// Rows with a cut that have every possible pair of values.
+fn cut_rows() -> Vec<Row> {
+    let mut all = Vec::new();
+    for change in ["copy", "template", "folder", "both"] {
+        for effect in EFFECTS {
+            for fault in FAULTS {
+                for way in SEQUELS {
+                    for place in PLACES {
+                        all.extend(CUTS.map(|cut| Row {
+                            change,
+                            effect,
+                            fault,
+                            way,
+                            place,
+                            cut: Some(cut),
+                        }));
+                    }
+                }
+            }
+        }
+    }
+    all.retain(|row| row.is_possible());
+    let mut missing: HashSet<_> = all.iter().flat_map(|row| row.pairs()).collect();
+    let mut rows = Vec::new();
+    while !missing.is_empty() {
+        let gain = |row: &&Row| row.pairs().iter().filter(|pair| missing.contains(*pair)).count();
+        let best = *all.iter().max_by_key(gain).expect("there are rows");
+        for pair in best.pairs() {
+            missing.remove(&pair);
+        }
+        rows.push(best);
+    }
+    rows
 }
 
 fn rows() -> Vec<Row> {
     let mut rows = Vec::new();
-    for change in CHANGES {
-        for effect in EFFECTS {
-            for fault in FAULTS {
-                rows.extend(WAYS.map(|way| Row {
+    // The place moves on with each axis, so that it meets every value of each.
+    for (one, change) in CHANGES.into_iter().enumerate() {
+        for (two, effect) in EFFECTS.into_iter().enumerate() {
+            for (three, fault) in FAULTS.into_iter().enumerate() {
+                rows.extend(WAYS.into_iter().enumerate().map(|(four, way)| Row {
                     change,
                     effect,
                     fault,
                     way,
+                    place: PLACES[(one + two + three + four) % PLACES.len()],
+                    cut: None,
                 }));
             }
         }
     }
-    rows.retain(|it| is_thinly_sampled(format!("{it:?}")));
+    rows.retain(|row| is_thinly_sampled(format!("{row:?}")));
+    rows.extend(
+        cut_rows()
+            .into_iter()
+            .filter(|row| is_sampled(format!("{row:?}"))),
+    );
     rows.extend(EFFECTS.map(|effect| Row {
         change: "template",
         effect,
         fault: "same",
         way: "runbook",
+        place: "block",
+        cut: None,
     }));
     // `quorate copy` has no further step, so only a service that reads its files by itself can fail.
     rows.extend(["none", "works", "flaw"].map(|fault| Row {
@@ -209,7 +350,11 @@ fn rows() -> Vec<Row> {
         effect: "none",
         fault,
         way: "copy",
+        place: "block",
+        cut: None,
     }));
+    let wanted = std::env::var("QUORATE_ROWS").unwrap_or_default();
+    rows.retain(|row| format!("{row:?}").contains(&wanted));
     rows
 }
 

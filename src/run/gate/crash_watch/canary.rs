@@ -24,7 +24,12 @@ impl CrashWatch<'_, '_> {
     }
 
     /// Ends the block of a host. Hosts that have begun together wait until one of them has had its time.
-    pub async fn after_block(&self, context: &ExecutionContext, on: &OnStep) -> Result<(), Interrupt> {
+    pub async fn after_block(
+        &self,
+        context: &ExecutionContext,
+        on: &OnStep,
+        can_roll_back: bool,
+    ) -> Result<(), Interrupt> {
         let (run, node) = (self.0, self.0.current_node(context)?);
         let is_own = |at: &NodeName, it: &Watched| at == node && it.place.path.is_in(&context.path);
         let mut has_restarted = false;
@@ -32,9 +37,11 @@ impl CrashWatch<'_, '_> {
             has_restarted |= is_own(node, it);
             true
         });
+        // The run would wait as long right after this block, when the backups are gone.
+        let is_last_chance = can_roll_back && run.is_runbook && on.is_last_change(run.plan);
         // In these cases each unit has its whole time at the end of the run.
         if !has_restarted
-            || context.turn.is_only_host
+            || (context.turn.is_only_host && !is_last_chance)
             || context.outage.is_some()
             || on.takes_host_down(run.plan)
         {

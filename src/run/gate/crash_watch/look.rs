@@ -213,7 +213,8 @@ impl CrashWatch<'_, '_> {
             let mut age = run
                 .now()
                 .saturating_sub(watched.since.max(run.io.clock.resumed_at()));
-            if let Some(host) = &host {
+            let is_reloaded = matches!(&watched.subject, Subject::Unit(unit) if unit.is_reloaded());
+            if let Some(host) = host.as_ref().filter(|_| !is_reloaded) {
                 let ages = watched.units.iter().map(|it| host.age_of(it).unwrap_or_default());
                 age = age.max(Duration::from_secs(ages.min().unwrap_or_default()));
             }

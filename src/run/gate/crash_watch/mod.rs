@@ -9,7 +9,7 @@ use std::cell::RefMut;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::host_reading::{read, read_host};
+use super::host_reading::{probe, read, read_host};
 use crate::check::meet;
 use crate::inventory::NodeName;
 use crate::library::{HostState, RestartedUnit};
@@ -26,6 +26,8 @@ use watched::{Subject, Watched, WatchedUnits};
 pub(in crate::run) struct UnitChange {
     ended: Ended,
     launched: Vec<(String, RestartedUnit)>,
+    /// Those of them that had crashed before.
+    crashed: Vec<String>,
     as_root: bool,
 }
 
@@ -97,6 +99,8 @@ impl CrashWatch<'_, '_> {
                 continue;
             };
             let is_untouched = |since: &Vec<String>| !since.iter().any(|it| watched.units.contains(it));
+            let has_crashed = |unit: &String| self.state().crashed.contains(&(node.clone(), unit.clone()));
+            watched.is_cold |= watched.units.iter().any(has_crashed);
             watched.is_cold |=
                 self.0.absence.has_begun.get() || self.state().booted.get(node).is_some_and(is_untouched);
             // The status of a service does not tell a new crash from an earlier one, but the count of its unit does.
@@ -204,27 +208,45 @@ impl CrashWatch<'_, '_> {
         };
         if !ended.interrupted.is_empty() {
             self.0.left_hosts().refuse_others(context, node).await?;
+        }
+        if !ended.interrupted.is_empty() || !ended.reloaded.is_empty() {
             self.check(context).await?;
         }
         let mut change = UnitChange {
             ended,
             launched: Vec::new(),
+            crashed: Vec::new(),
             as_root: context.as_root,
         };
-        let names = Vec::from_iter(change.ended.launched.iter().map(String::as_str));
+        let Ended {
+            launched, reloaded, ..
+        } = &change.ended;
+        let reloaded = reloaded.iter().filter(|name| !launched.contains(name));
+        let names: Vec<&str> = launched.iter().chain(reloaded).map(String::as_str).collect();
         let (there, command) = (context.further("its units"), HostState::command_for(&names));
         if !self.0.may_probe(&there, node, &command) {
-            change
-                .launched
-                .extend(names.iter().map(|it| ((*it).to_owned(), RestartedUnit::unseen())));
+            change.launched.extend(
+                launched
+                    .iter()
+                    .map(|name| (name.clone(), RestartedUnit::unseen())),
+            );
         } else if !names.is_empty() {
             let (reply, as_root) = read_host(self.0, &there, command).await;
             let before = read(&reply).unwrap_or_default();
             change.as_root = as_root;
             for name in names {
+                if !launched.iter().any(|launched| launched == name) {
+                    let unit = RestartedUnit::before_reload(name, &before);
+                    change.launched.extend(unit.map(|unit| (name.to_owned(), unit)));
+                    continue;
+                }
                 let Some(mut unit) = RestartedUnit::before_command(name, &before) else {
                     continue;
                 };
+                if RestartedUnit::has_crashed(name, &before) {
+                    change.crashed.push(name.to_owned());
+                    self.state().crashed.insert((node.clone(), name.to_owned()));
+                }
                 if self.state().stopped.contains(&(node.clone(), name.to_owned())) {
                     unit.expect_running();
                 }
@@ -239,8 +261,11 @@ impl CrashWatch<'_, '_> {
     }
 
     /// After a failure, only a unit that ran before is watched: a `try` may expect the others to fail.
-    pub fn after_command(&self, context: &ExecutionContext, change: UnitChange, has_failed: bool) {
+    pub async fn after_command(&self, context: &ExecutionContext, mut change: UnitChange, has_failed: bool) {
         let Some(node) = context.node() else { return };
+        if !change.crashed.is_empty() {
+            self.count_crashes(context, node, &mut change).await;
+        }
         let (ended, mut earlier) = (&change.ended, BTreeSet::new());
         self.retain(node, |it| {
             // A condition may have kept the command from a unit, which then stays under its earlier watch.
@@ -260,6 +285,9 @@ impl CrashWatch<'_, '_> {
         });
         self.note_stops(node, ended);
         for (name, mut unit) in change.launched {
+            if unit.is_reloaded() {
+                self.state().reloaded.insert((node.clone(), name.clone()));
+            }
             if earlier.contains(&name) {
                 unit.keep_watching();
             }
@@ -281,6 +309,27 @@ impl CrashWatch<'_, '_> {
                 );
             }
         }
+    }
+
+    /// Reads from which counts the units that had crashed before go on.
+    async fn count_crashes(&self, context: &ExecutionContext, node: &NodeName, change: &mut UnitChange) {
+        let there = context.further("its crashes");
+        let names: Vec<&str> = change.crashed.iter().map(String::as_str).collect();
+        let command = HostState::command_for(&names);
+        let mut after = HostState::default();
+        if self.0.may_probe(&there, node, &command) {
+            after = read(&probe(self.0, &there, command, change.as_root).await).unwrap_or_default();
+        }
+        for (name, unit) in &mut change.launched {
+            if self.state().crashed.remove(&(node.clone(), name.clone())) {
+                unit.count_from(name, &after);
+            }
+        }
+    }
+
+    /// Whether a unit was running when the run reloaded it.
+    pub fn has_reloaded(&self, node: &NodeName, name: &str) -> bool {
+        self.state().reloaded.contains(&(node.clone(), name.to_owned()))
     }
 
     /// A boot sets systemd's counts back. What the run has restarted before must come up again.

@@ -18,6 +18,10 @@ pub(in crate::run::gate) struct WatchedUnits {
     pub(super) all: BTreeMap<(NodeName, String), Watched>,
     /// The units that commands have stopped, and not started again.
     pub(super) stopped: BTreeSet<(NodeName, String)>,
+    /// The units that were running when a command reloaded them.
+    pub(super) reloaded: BTreeSet<(NodeName, String)>,
+    /// The units that the current command restarts, and that had crashed before it.
+    pub(super) crashed: BTreeSet<(NodeName, String)>,
     /// The hosts that have booted, each with the units that were stopped or restarted since.
     pub(super) booted: BTreeMap<NodeName, Vec<String>>,
     /// For each `on`, the sets of services whose first host has stayed up.

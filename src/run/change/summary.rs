@@ -1,0 +1,88 @@
+//! Says for the summary which state a failed host has, and whether it serves.
+
+use super::HostChange;
+use super::log::ChangeLog;
+use super::rollback::kind_of;
+use crate::evaluate::abbreviate;
+use crate::journal::{EventKind, HOST_STATE, RunFailureKind};
+use crate::run::execution_context::StepOutcome;
+
+impl HostChange<'_, '_> {
+    pub(super) async fn tell_state(&self, outcome: &StepOutcome) {
+        let run = self.run;
+        let log = self.log().clone();
+        // The prompt lists what a line has left by itself.
+        if run.is_history(self.context) || (!log.has_reverted && !run.is_runbook) {
+            return;
+        }
+        let mut text = if log.has_left_stopped() || self.has_undo_left() {
+            "not rolled back".to_owned()
+        } else if log.has_reverted {
+            describe_rollback(&log)
+        } else if log.commands.iter().any(|sent| sent.has_succeeded) {
+            format!(
+                "not rolled back: no `undo` has followed {}",
+                name_commands(&log, false)
+            )
+        } else {
+            return;
+        };
+        let there = self.context.comparing(self.node, self.context.as_root);
+        let mut roles = run.roles_of(self.node);
+        roles.retain(|role| {
+            run.plan.program.has_specific_budget(&role.service) && role.service.members.is_some()
+        });
+        let is_known = matches!(
+            kind_of(outcome),
+            Some(RunFailureKind::Failed | RunFailureKind::Refused)
+        );
+        if is_known && !roles.is_empty() {
+            let mut serves = true;
+            for role in &roles {
+                let is_out = run.plan.program.is_pool_membership(&role.service)
+                    && run.gate().tokens_of(role).contains(self.node);
+                serves = serves && !is_out && run.gate().is_member_up(&there, role, self.node).await;
+            }
+            text += if serves { "; serves" } else { "; does not serve" };
+        }
+        let place = self.context.further(HOST_STATE).place();
+        run.record(EventKind::Note { place, text });
+    }
+}
+
+/// Only files have a state that quorate knows, and only if no earlier run has worked on them.
+fn describe_rollback(log: &ChangeLog) -> String {
+    let mut remarks = Vec::new();
+    let left = name_commands(log, false);
+    if !left.is_empty() {
+        remarks.push(format!(", except {left}, which no `undo` has followed"));
+    }
+    let followed = name_commands(log, true);
+    if !followed.is_empty() {
+        remarks.push(format!("; an `undo` has followed {followed}"));
+    }
+    for change in &log.pending {
+        match &change.file {
+            Some(file) if !change.is_restored => remarks.push(format!("; {} stays new", file.resolved)),
+            Some(file) if change.has_earlier => {
+                remarks.push(format!("; an earlier run had left {} unfinished", file.resolved));
+            }
+            Some(_) => {}
+            None => remarks.push("; installed packages stay".to_owned()),
+        }
+    }
+    remarks.dedup();
+    if remarks.is_empty() {
+        return "rolled back to the old state".to_owned();
+    }
+    format!("rolled back{}", remarks.concat())
+}
+
+fn name_commands(log: &ChangeLog, is_followed_by_undo: bool) -> String {
+    let commands = log.commands.iter();
+    let names: Vec<String> = commands
+        .filter(|sent| sent.is_followed_by_undo == is_followed_by_undo)
+        .map(|sent| format!("`{}`", abbreviate(&sent.command)))
+        .collect();
+    names.join(", ")
+}
