@@ -173,7 +173,7 @@ fn describe_set(
             let remark = match state {
                 NodeState::Failed | NodeState::Begun => ledger.host_states.get(node).map(String::as_str),
                 NodeState::Done => Some("new state"),
-                NodeState::NotReached => Some("old state"),
+                NodeState::NotReached => Some("unchanged"),
                 _ => None,
             };
             parts

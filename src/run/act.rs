@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::change::HostChange;
 use super::change::log::note_acting;
-use super::change::own_probes::OwnProbe;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
@@ -75,8 +74,8 @@ pub(super) struct Act {
     pub observation: Cell<Option<Observation>>,
     /// Whether any reply has come.
     pub has_reply: Cell<bool>,
-    /// Set if the run answers it, and no shell.
-    pub own_probe: Option<OwnProbe>,
+    /// Whether it asks for the local source of a `copy`, which the run reads itself.
+    pub reads_source: bool,
 }
 
 impl Act {
@@ -96,7 +95,7 @@ impl Act {
             preview: None,
             observation: Cell::default(),
             has_reply: Cell::default(),
-            own_probe: None,
+            reads_source: false,
         }
     }
 }
@@ -133,6 +132,11 @@ impl Executor<'_> {
             }
             prepared => prepared?,
         };
+        if let Some(change) = HostChange::of(self, context).filter(|_| !call.acts)
+            && let Some(answer) = Box::pin(change.answer(&act.command)).await
+        {
+            return Ok(answer);
+        }
         let observed = self.observed_services(context, call);
         let watch = self.gate().host_watch();
         if watch.doubts(context, call) {
@@ -243,7 +247,7 @@ impl Executor<'_> {
         self.judge_values(context, call, command.as_str())?;
         let mut act = Act::new(describe_step(&step.kind), command);
         act.may_disconnect = call.may_disconnect;
-        act.own_probe = OwnProbe::of(self, call);
+        act.reads_source = self.reads_source(call);
         if call.acts && self.plan.program.origin(step.span) == Origin::FILES {
             act.command.ends_soon = true;
             act.settles = CompletionCheck::Needless;
@@ -382,9 +386,10 @@ impl Executor<'_> {
             secrets: self.secrets(),
         };
         self.end_reading(context);
-        let mut replied = match act.own_probe {
-            Some(probe) => Box::pin(probe.answer(self, context, &request)).await,
-            None => self.io.transport.carry_out(&request).await,
+        let mut replied = if act.reads_source {
+            Box::pin(self.answer_source(context, &request)).await
+        } else {
+            self.io.transport.carry_out(&request).await
         };
         self.end_reading(context);
         // `copy` notes its file itself, because it sends none to a host that is up to date.

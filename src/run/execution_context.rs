@@ -107,6 +107,11 @@ impl ExecutionContext {
         self.losing.contains(&(target.key(), node.clone()))
     }
 
+    /// The value of a variable, as a text.
+    pub fn text_of(&self, name: &str) -> Option<String> {
+        self.frame.scope.get(name).map(Value::to_string)
+    }
+
     /// Which step this is, for events.
     pub fn place(&self) -> StepPlace {
         StepPlace {

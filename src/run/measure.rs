@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures_util::stream::{self, StreamExt};
 
 use super::act::PROBE_LIMIT;
-use super::change::pending::has_changed;
 use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
@@ -298,7 +297,9 @@ impl Executor<'_> {
             && !ask.command.is_own
         {
             let path = shlex::split(path).unwrap_or_default().concat();
-            let has_changed = has_changed(self, context, &path);
+            let state = self.state.borrow();
+            let log = state.changes.get(&context.body());
+            let has_changed = log.is_some_and(|log| log.has_changed(&path));
             return Reply::Ran {
                 status: 0,
                 output: Value::Bool(has_changed).to_string(),

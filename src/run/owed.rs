@@ -37,7 +37,8 @@ impl Executor<'_> {
         let command = match change.and_then(|change| change.restore_by_hand()) {
             Some(command) if context.as_root => as_root_text(&command),
             Some(command) => command,
-            None => return self.commands_of(context, steps),
+            // The step's answer was lost with its connection.
+            None => "# only a resume knows where the backup is".to_owned(),
         };
         vec![owed(context.node(), command)]
     }

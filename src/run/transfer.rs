@@ -1,17 +1,22 @@
 //! The files that a command reads and writes on this machine.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
+
+use futures_util::FutureExt;
 
 use super::act::Act;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use super::resume::repeated::RepeatedBlock;
+use crate::check::Origin;
+use crate::check::conventions::SOURCE_PROBE;
 use crate::journal::RunFailureKind;
+use crate::library::{LocalFiles, Source};
 use crate::messages;
-use crate::syntax::CommandCall;
-use crate::transport::{Input, read_names, stamp_of};
+use crate::syntax::{CommandCall, Expression, TemplatePart};
+use crate::transport::{Input, Outcome, Request, TransportError, hash_bytes, read_names, stamp_of};
 use crate::value::{Transfer, Type, Value};
 
 impl Executor<'_> {
@@ -30,6 +35,38 @@ impl Executor<'_> {
         self.plan.files.forget();
         if let Some(journal) = self.resume.journal() {
             journal.renew_files();
+        }
+    }
+
+    /// Whether this is the probe by which `copy` asks for its source. A simulated machine answers that itself, since it
+    /// also has the files that simulated steps have written.
+    pub(super) fn reads_source(&self, call: &CommandCall) -> bool {
+        let Expression::Text(template) = &call.command.node else {
+            return false;
+        };
+        let is_probe =
+            |part: &TemplatePart| matches!(part, TemplatePart::Text(text) if text.contains(SOURCE_PROBE));
+        self.plan.program.origin(call.command.span) == Origin::FILES
+            && template.parts.iter().any(|part| is_probe(&part.node))
+            && !self.plan.inventory.is_simulated
+            && !self.is_simulation()
+    }
+
+    /// The journal keeps the answer like any other.
+    pub(super) async fn answer_source(
+        &self,
+        context: &ExecutionContext,
+        request: &Request,
+    ) -> Result<Outcome, TransportError> {
+        let answer = async {
+            match describe_source(self.plan.files.clone(), context).await {
+                Ok(line) => Outcome::of(0, line + "\n", String::new()),
+                Err(why) => Outcome::of(1, String::new(), why + "\n"),
+            }
+        };
+        match self.resume.journal() {
+            Some(journal) => journal.remember(request, answer.boxed_local()).await,
+            None => Ok(answer.await),
         }
     }
 
@@ -79,5 +116,28 @@ impl Executor<'_> {
             })?;
         }
         Ok(())
+    }
+}
+
+/// The kind, the hash, the hash without modes, the mode, the size and the listing.
+async fn describe_source(files: Arc<dyn LocalFiles>, context: &ExecutionContext) -> Result<String, String> {
+    let file = context.text_of("file").unwrap_or_default();
+    let path = PathBuf::from(&file);
+    if let Some(rendered) = &context.rendered {
+        let mode = files.text(&path).map_err(|error| error.to_string())?.mode;
+        let text = rendered.reveal();
+        let sum = hash_bytes(text.as_bytes());
+        return Ok(format!("file {sum} - {mode:o} {} -", text.len()));
+    }
+    // A large file must not hold up the other hosts, or the renewal of the lock.
+    let read = tokio::task::spawn_blocking(move || files.source(&path));
+    let source = read.await.map_err(|error| error.to_string())??;
+    let has_mode = context.text_of("mode").is_some_and(|mode| !mode.is_empty());
+    match &*source {
+        Source::File { sum, mode, size } => Ok(format!("file {sum} - {mode:o} {size} -")),
+        Source::Folder { .. } if has_mode => Err(format!(
+            "{file} is a folder, so a mode cannot be applied: omit the mode (the files keep their own modes)"
+        )),
+        Source::Folder { sum, content, names } => Ok(format!("folder {sum} {content} - - {names}")),
     }
 }

@@ -8,9 +8,10 @@ use std::time::Duration;
 use super::assumed::{is_beyond_model, is_unknown_file};
 use super::model::Models;
 use super::task::{Progress, Task};
-use super::tools::transfers::{self, FILES, SOURCE};
+use super::tools::transfers::{self, FILES};
 use super::virtual_clock::VirtualClock;
 use super::world::World;
+use crate::check::conventions::SOURCE_PROBE;
 use crate::shell::literal::{Block, Joint, Pipeline, Simple, Sink, Unread, read_literal};
 use crate::shell::{
     CarriedOut, PartRule, find_carried_out, is_grep, is_harmless, is_harmless_text, own_name, stops_early,
@@ -335,7 +336,7 @@ impl Shell {
             return self.run_program(simple.words[3..].to_vec(), input).await;
         }
         if let [program, file, mode] = &simple.words[..]
-            && program == SOURCE
+            && program == SOURCE_PROBE
         {
             return Ok(transfers::describe_source(
                 &self.world.borrow(),

@@ -58,6 +58,8 @@ pub(crate) const ON_FIRST_RETURN: &str = "on-first-return";
 /// A fact of `files`, and its probe, which the run itself answers.
 pub(crate) const CHANGED: &str = "changed";
 pub(crate) const CHANGED_PROBE: &str = "quorate-changed";
+/// The probe by which `copy` asks for its local file or folder.
+pub(crate) const SOURCE_PROBE: &str = "quorate-source";
 /// Standard modules that a script has without a `use` line if it calls one of these verbs or guards.
 pub(crate) const IMPLIED_BY: [(&str, &[&str]); 3] = [
     ("files", &["copy", "fetch", "template", "install"]),

@@ -3,7 +3,7 @@
 use std::cell::RefMut;
 
 use super::HostChange;
-use super::pending::{Effect, PendingChange};
+use super::pending::{Effect, PendingChange, any_counts, is_forgetting};
 use super::pools::Return;
 use crate::check::Origin;
 use crate::check::conventions::{ON_CHANGING_BLOCK, is_called_by_name};
@@ -75,13 +75,14 @@ pub(in crate::run) fn note_acting(run: &Executor<'_>, context: &ExecutionContext
         log.held.clear();
     }
     let mut state = run.state.borrow_mut();
-    let log = state.changes.get_mut(&context.body());
-    let Some(log) = log.filter(|_| context.undo.is_none()) else {
+    let Some(log) = state.changes.get_mut(&context.body()) else {
         return;
     };
     match run.plan.program.origin(context.span) {
-        // The `else` of its `undo` belongs to the same change.
-        Origin::FILES if !log.pending.iter().any(|change| change.is_at(context)) => {
+        // A restore belongs to the change that it takes back.
+        Origin::FILES
+            if !is_forgetting(context) && !log.pending.iter().any(|change| change.is_at(context)) =>
+        {
             log.pending.extend(PendingChange::of(context));
         }
         Origin::PACKAGES if !context.is_cleanup => log.has_changed_packages = true,
@@ -115,6 +116,13 @@ impl HostChange<'_, '_> {
         let context = self.context;
         let program = &self.run.plan.program;
         let is_added = |part: &str| is_called_by_name(part) || part.starts_with(ON_CHANGING_BLOCK);
+        let is_copy = program.origin(context.span) == Origin::FILES;
+        if is_copy && is_forgetting(context) {
+            return;
+        }
+        if is_copy {
+            self.log().note_copy(context, has_succeeded);
+        }
         if context.is_hook
             || context.path.parts().any(is_added)
             || StepPath::is_repair(context.path.as_str())
@@ -122,7 +130,6 @@ impl HostChange<'_, '_> {
         {
             return;
         }
-        let is_copy = program.origin(context.span) == Origin::FILES;
         let (service, kind) = match &act.settles {
             CompletionCheck::Repetition(service) => (Some(service), OrderKind::Restart),
             CompletionCheck::Service(service, true) => (Some(service), OrderKind::Start),
@@ -131,10 +138,12 @@ impl HostChange<'_, '_> {
         };
         let orders = match service {
             Some(service) => vec![Some(self.order_to(service, kind))],
-            None if is_copy => return self.log().note_copy(context, has_succeeded),
+            None if is_copy => vec![None],
             None => read_orders(act.command.as_str()),
         };
-        self.run.gate().host_watch().note_change(self.node);
+        if !is_copy {
+            self.run.gate().host_watch().note_change(self.node);
+        }
         let mut log = self.log();
         log.sent.push(context.step);
         let rereads = |order: &Order| match order.kind {
@@ -150,9 +159,12 @@ impl HostChange<'_, '_> {
             match (order, context.undo) {
                 (Some(order), _) if context.outage.is_none() => log.add(context, act, order, service),
                 (Some(_), _) => {}
-                (None, _) if others_only_look(act.command.as_str()) => {}
+                (None, Some(undo)) if is_copy => log.revert(undo.since),
                 (None, Some(undo)) => log.note_undo(undo.since),
-                (None, None) if context.is_cleanup => {}
+                (None, None) if is_copy => {}
+                // `has_changed_packages` stands for the module's own commands.
+                (None, None) if context.is_cleanup || program.origin(context.span) == Origin::PACKAGES => {}
+                (None, None) if others_only_look(act.command.as_str()) => {}
                 (None, None) => log.note_command(&act.command, has_succeeded),
             }
         }
@@ -171,6 +183,11 @@ impl HostChange<'_, '_> {
 }
 
 impl ChangeLog {
+    /// The fact `changed`.
+    pub(in crate::run) fn has_changed(&self, path: &str) -> bool {
+        (path.is_empty() && self.has_changed_packages) || any_counts(&self.pending, path)
+    }
+
     fn add(&mut self, context: &ExecutionContext, act: &Act, order: Order, service: Option<&ServiceTarget>) {
         let is_covered = |earlier: &Activation| {
             let units = &earlier.order.units;
@@ -213,21 +230,18 @@ impl ChangeLog {
         !self.stopped.iter().all(runs)
     }
 
-    /// A copy, its restore, or the step after which the host forgets it.
+    /// A copy, or its restore.
     fn note_copy(&mut self, context: &ExecutionContext, has_succeeded: bool) {
-        self.sent.push(context.step);
-        let at = self.pending.iter().rposition(|change| change.is_at(context));
-        let Some(change) = at.map(|at| &mut self.pending[at]) else {
+        let Some(at) = self.pending.iter().rposition(|change| change.is_at(context)) else {
             return;
         };
-        let is_first_step = change.is_first_step(context);
-        if is_first_step && !has_succeeded {
-            // It takes back its own work.
-            self.pending.retain(|change| !change.is_first_step(context));
-        } else if let Some(undo) = context.undo.filter(|_| !is_first_step && !change.is_restored) {
+        let change = &mut self.pending[at];
+        if !change.is_first_step(context) {
             change.is_restored = has_succeeded;
             change.effect = Effect::None;
-            self.revert(undo.since);
+        } else if !has_succeeded {
+            // A copy that fails takes back its own work.
+            self.pending.remove(at);
         }
     }
 

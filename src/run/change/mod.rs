@@ -9,12 +9,12 @@
 //! | roll back | `rollback`, from what `log` has noted | the host stays out |
 //! | commit | here: the undos are discarded, and the backups deleted | roll back |
 //!
-//! Until its commit or the end of its rollback, the host itself remembers a change; see `pending`.
+//! Until its commit or the end of its rollback, the host itself remembers a change; see `notes`.
 
 mod admit;
 pub(super) mod log;
-pub(super) mod own_probes;
-pub(super) mod pending;
+mod notes;
+mod pending;
 pub(super) mod pools;
 mod rollback;
 mod summary;

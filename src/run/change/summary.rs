@@ -24,6 +24,8 @@ impl HostChange<'_, '_> {
                 "not rolled back: no `undo` has followed {}",
                 name_commands(&log, false)
             )
+        } else if log.has_changed_packages {
+            "not rolled back".to_owned()
         } else {
             return;
         };
@@ -61,15 +63,17 @@ fn describe_rollback(log: &ChangeLog) -> String {
     if !followed.is_empty() {
         remarks.push(format!("; an `undo` has followed {followed}"));
     }
-    for change in &log.pending {
+    for change in log.pending.iter().filter(|change| !change.is_of_undo) {
         match &change.file {
             Some(file) if !change.is_restored => remarks.push(format!("; {} stays new", file.resolved)),
             Some(file) if change.has_earlier => {
                 remarks.push(format!("; an earlier run had left {} unfinished", file.resolved));
             }
-            Some(_) => {}
-            None => remarks.push("; installed packages stay".to_owned()),
+            _ => {}
         }
+    }
+    if log.has_changed_packages || log.pending.iter().any(|change| change.file.is_none()) {
+        remarks.push("; its packages stay".to_owned());
     }
     remarks.dedup();
     if remarks.is_empty() {

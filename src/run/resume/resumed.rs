@@ -115,7 +115,9 @@ impl Reconciler<'_, '_> {
             let shown = |text: &str| CommandLine::from_quoted(text).to_string();
             let found = if let Some(done) = replay.similar_change(&context.path, context.node(), words) {
                 Some(format!(
-                    "`{words}` may repeat the finished step `{done}`; the two commands cannot be compared because the journal masks secrets"
+                    "`{}` may repeat the finished step `{}`; the two commands cannot be compared because the journal masks secrets",
+                    shown(words),
+                    shown(&done)
                 ))
             } else if let Some(done) = replay.finished_command(&context.path) {
                 Some(format!(

@@ -12,15 +12,14 @@ use crate::transport::Outcome;
 /// The name by which the module calls its programs.
 pub(in crate::simulator) const FILES: &str = "quorate-files";
 
-/// The probe by which it asks for a local file or folder.
-pub(in crate::simulator) const SOURCE: &str = "quorate-source";
-
 /// For a template, `input` has a line and then the rendered text.
 pub(in crate::simulator) fn describe_source(world: &World, path: &str, mode: &str, input: &str) -> Outcome {
     let found = match input.split_once('\n') {
         Some((_, rendered)) => Ok(format!("file {} - 644 - -\n", hash(rendered))),
-        None => trees::describe_own(world, path, mode)
-            .map(|[kind, sum, mode, names]| format!("{kind} {sum} {sum} {mode} - {names}\n")),
+        None => trees::describe_own(world, path, mode).map(|[kind, sum, mode, names]| {
+            let content = if kind == "folder" { &sum } else { "-" };
+            format!("{kind} {sum} {content} {mode} - {names}\n")
+        }),
     };
     match found {
         Ok(line) => Outcome::of(0, line, String::new()),

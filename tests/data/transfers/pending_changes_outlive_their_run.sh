@@ -71,3 +71,11 @@ on n1 <
 END
 ends 1 run twice; has_text between second; has_text node/site/conf first
 no_leftovers
+
+# A copy in a cleanup is kept.
+for cleanup in undo finally; do
+    echo first >node/site/conf
+    undone "$cleanup < copy 'third' to '$PWD/node/site/conf' >"
+    has_text node/site/conf third
+    no_leftovers
+done

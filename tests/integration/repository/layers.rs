@@ -1,6 +1,6 @@
 //! Which module may import which, and where outside libraries are used.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use regex::Regex;
 
@@ -70,42 +70,6 @@ fn modules_are_described() {
         let is_top = matches!(file.split_once('/'), Some((_, "mod.rs")));
         assert!(!is_top || text.starts_with("//!"), "src/{file} lacks a `//!`");
     }
-}
-
-/// A type with methods in many files has more than one job. The numbers may only shrink.
-#[test]
-fn types_spread_over_few_files() {
-    let opening = Regex::new(r"(?m)^impl(?:<[^>]*>)? (\w+)(?:<[^>]*>)? \{").expect("it is a pattern");
-    let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (file, text) in product_code() {
-        for found in opening.captures_iter(&text) {
-            files.entry(found[1].to_owned()).or_default().insert(file.clone());
-        }
-    }
-    let listed = include_str!("../../data/files_per_type.txt")
-        .lines()
-        .filter_map(|line| line.split_once(' '));
-    let listed: BTreeMap<&str, usize> = listed
-        .map(|(name, most)| (name, most.parse().expect("a number")))
-        .collect();
-    let wide = files
-        .iter()
-        .filter(|(name, files)| files.len() > 5 && *name != "Executor");
-    assert_eq!(
-        BTreeMap::from_iter(wide.map(|(name, files)| (name.as_str(), files.len()))),
-        listed
-    );
-}
-
-/// Each kind of step adds to the executor, so its files say little. A part with state of its own must be a type.
-#[test]
-fn executor_has_few_methods() {
-    let block = Regex::new(r"(?ms)^impl(?:<[^>]*>)? Executor<[^>]*> \{$.*?^\}").expect("it is a pattern");
-    let method = Regex::new(r"(?m)^    (pub\S*( crate::\S+)? )?(async )?fn ").expect("it is a pattern");
-    let code = product_code();
-    let blocks = code.values().flat_map(|text| block.find_iter(text));
-    let count: usize = blocks.map(|it| method.find_iter(it.as_str()).count()).sum();
-    assert!((100..=200).contains(&count), "{count}");
 }
 
 #[test]

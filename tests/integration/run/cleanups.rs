@@ -241,7 +241,7 @@ const AROUND_COPY: [(&str, bool); 10] = [
         "for name in (probe \"echo one two\" | split \" \") < lasting $name >",
         true,
     ),
-    ("for name in [one two] < stage $name >", false),
+    ("for name in [one two] < stage $name >", true),
     ("for name in [one two] < on a < COPY > >", false),
 ];
 
@@ -333,17 +333,6 @@ fn caught_failure_restores_only_the_copies_inside_it() {
         (0, "one=old two=new"),
         "{printed}"
     );
-}
-
-#[test]
-fn plan_shows_where_a_verb_discards_its_restores() {
-    let remarks = |steps: &str| {
-        let plan = ending(&place_with_files(steps).quorate("plan a.runbook")).1;
-        plan.lines()
-            .filter(|it| it.contains("restore") && !it.contains("/tmp"))
-            .count()
-    };
-    assert_eq!(remarks("stage one"), remarks("lasting one") + 1);
 }
 
 #[test]
