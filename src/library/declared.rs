@@ -223,7 +223,11 @@ verb on-first-return < wait up to {limit} until {name}-works holding {time} ever
     let wait = wait_for(service, &start_limit(service), "");
     text + &format!(
         r#"
-verb on-failing-host < note "{name} does not work on $node before this block, so quorate cannot check the result" >
+verb on-failing-host <
+  undo with caller
+  note "{name} does not work on $node before this block, so quorate may be unable to check the result"
+  undo < > else < {wait} >
+>
 
 ## {name} must still work after this block.
 verb on-changing-block <

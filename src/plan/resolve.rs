@@ -12,6 +12,7 @@ use serde::Serialize;
 use super::limit::NodeLimit;
 use super::service_target::ServiceTarget;
 use super::step::{OnStep, Plan, Step, StepId, StepKind};
+use crate::check::conventions::ON_FAILING_HOST;
 use crate::check::{Membership, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured, Memo, Stop};
@@ -334,6 +335,15 @@ impl<'p> Resolver<'p> {
             StepKind::Leave(services, _) => self.services(scope, ServiceAction::Stop, services),
             StepKind::Reboot(_) => self.reboot(scope),
             StepKind::Losing(services, steps) => self.losing(scope, services, steps, &mut flow.has_ended),
+            // Its check needs the unfinished change of an earlier run, which no plan foresees.
+            StepKind::Verb {
+                verb,
+                arguments,
+                body,
+                ..
+            } if verb.name == ON_FAILING_HOST => {
+                self.verb(scope, verb, arguments, body, &mut Flow::default())
+            }
             StepKind::Verb {
                 verb,
                 arguments,

@@ -7,6 +7,7 @@ use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::{RepeatedBlock, fails};
+use crate::check::Origin;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
@@ -47,9 +48,13 @@ impl Executor<'_> {
             .await?;
         // After a question about this value, the next resume must see what a person has repaired.
         let first = RepeatedBlock(self).first_value(context, name, value);
-        let inner = match first {
-            Some(_) => self.watching(context, value),
-            None => self.watching(&context.keeping_replies(), value),
+        // Until a `copy` has sent its file, a resume looks at both sides again: either may have been repaired.
+        let is_of_copy = self.plan.program.origin(context.span) == Origin::FILES
+            && context.frame.scope.get("target").is_some();
+        let inner = if first.is_some() || is_of_copy {
+            self.watching(context, value)
+        } else {
+            self.watching(&context.keeping_replies(), value)
         };
         let found = match source {
             Some(source) => {

@@ -185,12 +185,18 @@ impl<'a> English<'a> {
             Expression::Call { name, arguments } => (&name.node, arguments.clone()),
             _ => return None,
         };
-        let fact = self.resolver.plan.program.fact(&self.scope.frame.module, name)?;
+        let program = &self.resolver.plan.program;
+        let fact = program.fact(&self.scope.frame.module, name)?;
+        let doc = if !positional.is_empty() && program.asks_changed(&self.scope.frame.module, written) {
+            "Whether a file at or below `path` has changed earlier in this node's block."
+        } else {
+            fact.doc.as_deref()?
+        };
         let arguments = Arguments {
             positional,
             named: Vec::new(),
         };
-        Some(self.describe_call(fact.doc.as_deref()?, &fact.parameters, &arguments))
+        Some(self.describe_call(doc, &fact.parameters, &arguments))
     }
 
     /// The value of an expression that does not depend on a row.

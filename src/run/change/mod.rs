@@ -27,7 +27,7 @@ use super::cleanup::{Cleanup, Cleanups, Lasting, Stage, take_lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::comparison::Comparison;
-use crate::check::conventions::ON_CHANGING_BLOCK;
+use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FAILING_HOST};
 use crate::inventory::NodeName;
 use crate::journal::RunHistory;
 use crate::plan::{OnStep, Step};
@@ -62,6 +62,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if !has_acted && !is_nested && outcome.is_ok() && on.body.iter().any(Step::acts) {
             self.pass_unchanged(&cleanups);
         }
+        self.excuse_failing_host(&cleanups);
         let mut checks = self.find(&cleanups, Stage::Check);
         if !has_failed(&outcome) {
             outcome = Box::pin(self.check(outcome, &cleanups, (on, is_nested))).await;
@@ -97,6 +98,20 @@ impl<'c, 'w> HostChange<'c, 'w> {
             run.settle_cleanup(&check);
         }
         run.gate().host_watch().note_unchanged(self.node);
+    }
+
+    /// A host that has failed its check before the block proves nothing by failing it again, unless the unfinished change of
+    /// an earlier run may be the cause.
+    fn excuse_failing_host(&self, cleanups: &Cleanups) {
+        if self.log().pending.iter().any(|change| change.has_earlier) {
+            return;
+        }
+        let is_excused = |check: &Cleanup| {
+            check
+                .parts_in_block()
+                .any(|part| part.starts_with(ON_FAILING_HOST))
+        };
+        cleanups.borrow_mut().retain(|check| !is_excused(check));
     }
 
     /// Leaves in `cleanups` what a commit discards and a rollback needs.

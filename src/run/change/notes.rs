@@ -32,7 +32,7 @@ impl HostChange<'_, '_> {
         if let Some(journal) = self.run.resume.journal() {
             let request = Request {
                 path: self.context.path.clone(),
-                is_kept: true,
+                is_kept: self.context.is_kept,
                 ..Request::plain(
                     Some(self.node.clone()),
                     probe.clone(),

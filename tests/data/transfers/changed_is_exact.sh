@@ -23,6 +23,9 @@ echo 'on n1 < copy "conf" to "node/app/conf"; locally < if changed < run "touch 
 ends 0 run it; rm told
 no_leftovers
 
+echo 'on n1 < copy "conf" to "/etc/one"; if changed "/etc/one/" < run "touch x" > >' >it.runbook
+ends 0 plan it; says /etc/one/
+
 checks() { printf '%s\n' "$2" >it.runbook; ends "$1" check it; [ "$1" = 0 ] || says never_changed; }
 copy='copy "conf" to "/etc/app/conf"' handler='if changed < run "touch x" >'
 checks 3 "on n1 < $copy >; on n1 < $handler >"

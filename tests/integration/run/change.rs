@@ -220,7 +220,11 @@ impl Row {
         if has_succeeded != (is_good && !has_failing_step) {
             return Err(format!("quorate has succeeded: {has_succeeded}"));
         }
-        if read("old-at-cut").is_empty() || (self.fault != "none" && read("old-at-end").is_empty()) {
+        // A new run finds the flaw in its first reading of w1. So it commits there, and stops at w2.
+        let is_rerun = ["again", "elsewhere"].contains(&self.way);
+        let hides_flaw = self.fault == "flaw" && is_rerun && self.cut != Some("rollback");
+        let may_commit = self.fault == "none" || hides_flaw;
+        if read("old-at-cut").is_empty() || (!may_commit && read("old-at-end").is_empty()) {
             return Err("the old file of w1 is lost".to_owned());
         }
         for host in ["w1", "w2"] {
@@ -231,11 +235,8 @@ impl Row {
             if self.fault == "time-limit" && host == "w1" {
                 continue;
             }
-            let expected = if self.fault == "none" && self.way != "reverted" {
-                "new"
-            } else {
-                "old"
-            };
+            let is_new = (self.fault == "none" && self.way != "reverted") || (hides_flaw && host == "w1");
+            let expected = if is_new { "new" } else { "old" };
             // Only a run that has failed before its restart cannot know what the host runs. The host then remembers.
             let is_remembered = !has_succeeded && !read("notes").is_empty();
             if conf != expected || (running != disk && !is_remembered) {

@@ -321,7 +321,7 @@ impl CrashWatch<'_, '_> {
             after = read(&probe(self.0, &there, command, change.as_root).await).unwrap_or_default();
         }
         for (name, unit) in &mut change.launched {
-            if self.state().crashed.remove(&(node.clone(), name.clone())) {
+            if change.crashed.contains(name) {
                 unit.count_from(name, &after);
             }
         }

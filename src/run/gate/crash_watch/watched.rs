@@ -20,7 +20,7 @@ pub(in crate::run::gate) struct WatchedUnits {
     pub(super) stopped: BTreeSet<(NodeName, String)>,
     /// The units that were running when a command reloaded them.
     pub(super) reloaded: BTreeSet<(NodeName, String)>,
-    /// The units that the current command restarts, and that had crashed before it.
+    /// The units that had crashed before a command restarted them. Their count may not have started again.
     pub(super) crashed: BTreeSet<(NodeName, String)>,
     /// The hosts that have booted, each with the units that were stopped or restarted since.
     pub(super) booted: BTreeMap<NodeName, Vec<String>>,
