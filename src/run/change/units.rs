@@ -79,7 +79,7 @@ impl HostChange<'_, '_> {
         if as_root {
             command = command.with_privilege(Privilege::Root);
         }
-        // It is harmless, so a resume need not know of it.
+        // It is harmless, so a resume does not replay it.
         let request = Request {
             as_root,
             path: self.context.path.comparing(),
@@ -90,7 +90,7 @@ impl HostChange<'_, '_> {
                 Purpose::Act,
             )
         };
-        let reply = self.run.direct_io.transport.carry_out(&request).await;
+        let reply = self.run.io.transport.carry_out(&request).await;
         reply.is_ok_and(|outcome| outcome.status == 0)
     }
 

@@ -218,46 +218,58 @@ impl CrashWatch<'_, '_> {
             crashed: Vec::new(),
             as_root: context.as_root,
         };
-        let Ended {
-            launched, reloaded, ..
-        } = &change.ended;
-        let reloaded = reloaded.iter().filter(|name| !launched.contains(name));
-        let names: Vec<&str> = launched.iter().chain(reloaded).map(String::as_str).collect();
-        let (there, command) = (context.further("its units"), HostState::command_for(&names));
-        if !self.0.may_probe(&there, node, &command) {
-            change.launched.extend(
-                launched
-                    .iter()
-                    .map(|name| (name.clone(), RestartedUnit::unseen())),
-            );
-        } else if !names.is_empty() {
-            let (reply, as_root) = read_host(self.0, &there, command).await;
-            let before = read(&reply).unwrap_or_default();
-            change.as_root = as_root;
-            for name in names {
-                if !launched.iter().any(|launched| launched == name) {
-                    let unit = RestartedUnit::before_reload(name, &before);
-                    change.launched.extend(unit.map(|unit| (name.to_owned(), unit)));
-                    continue;
-                }
-                let Some(mut unit) = RestartedUnit::before_command(name, &before) else {
-                    continue;
-                };
-                if RestartedUnit::has_crashed(name, &before) {
-                    change.crashed.push(name.to_owned());
-                    self.state().crashed.insert((node.clone(), name.to_owned()));
-                }
-                if self.state().stopped.contains(&(node.clone(), name.to_owned())) {
-                    unit.expect_running();
-                }
-                change.launched.push((name.to_owned(), unit));
-            }
-        }
+        self.read_before(context, node, &mut change).await;
         self.retain(node, |it| {
             it.is_paused |= it.is_ended_by(&change.ended);
             true
         });
         Ok(change)
+    }
+
+    async fn read_before(&self, context: &ExecutionContext, node: &NodeName, change: &mut UnitChange) {
+        let ended = &change.ended;
+        let mut names: Vec<&str> = ended.launched.iter().map(String::as_str).collect();
+        // The service of a module has its own watch, but that cannot tell an old crash from a new one.
+        let restarted = ended.interrupted.iter();
+        let restarted =
+            restarted.filter(|name| !name.is_empty() && !is_pattern(name) && !ended.has(name, meet));
+        for name in restarted.chain(&ended.reloaded) {
+            if !names.contains(&name.as_str()) {
+                names.push(name);
+            }
+        }
+        let there = context.further("its units");
+        let command = HostState::command_for(&names);
+        if names.is_empty() || !self.0.may_probe(&there, node, &command) {
+            let unseen = ended
+                .launched
+                .iter()
+                .map(|name| (name.clone(), RestartedUnit::unseen()));
+            return change.launched.extend(unseen);
+        }
+        let (reply, as_root) = read_host(self.0, &there, command).await;
+        let before = read(&reply).unwrap_or_default();
+        change.as_root = as_root;
+        for name in names.into_iter().map(str::to_owned) {
+            let key = (node.clone(), name.clone());
+            if ended.launched.contains(&name) {
+                let Some(mut unit) = RestartedUnit::before_command(&name, &before) else {
+                    continue;
+                };
+                if self.state().stopped.contains(&key) {
+                    unit.expect_running();
+                }
+                change.launched.push((name.clone(), unit));
+            } else if !ended.interrupted.contains(&name) {
+                let unit = RestartedUnit::before_reload(&name, &before);
+                change.launched.extend(unit.map(|unit| (name, unit)));
+                continue;
+            }
+            if RestartedUnit::has_crashed(&name, &before) {
+                self.state().crashed.insert(key);
+                change.crashed.push(name);
+            }
+        }
     }
 
     /// After a failure, only a unit that ran before is watched: a `try` may expect the others to fail.
