@@ -61,6 +61,14 @@ impl HostChange<'_, '_> {
         if !has_failed(&outcome) {
             return outcome;
         }
+        if self
+            .log()
+            .activations
+            .iter()
+            .any(|activation| activation.is_stale)
+        {
+            self.show_logs().await;
+        }
         let outcome = self.repeat_activations(outcome).await;
         self.end_rollback(&outcome).await;
         self.return_waiting(outcome).await

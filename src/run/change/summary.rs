@@ -2,6 +2,7 @@
 
 use super::HostChange;
 use super::log::ChangeLog;
+use super::pending::PendingChange;
 use super::rollback::kind_of;
 use crate::evaluate::abbreviate;
 use crate::journal::{EventKind, HOST_STATE, RunFailureKind};
@@ -63,19 +64,17 @@ fn describe_rollback(log: &ChangeLog) -> String {
     if !followed.is_empty() {
         remarks.push(format!("; an `undo` has followed {followed}"));
     }
-    for change in log.pending.iter().filter(|change| !change.is_of_undo) {
-        match &change.file {
-            Some(file) if !change.is_restored => remarks.push(format!("; {} stays new", file.resolved)),
-            Some(file) if change.has_earlier => {
-                remarks.push(format!("; an earlier run had left {} unfinished", file.resolved));
-            }
-            _ => {}
-        }
+    let new = name_files(log, |change| !change.is_restored);
+    if !new.is_empty() {
+        remarks.push(format!("; not restored: {new}"));
+    }
+    let unfinished = name_files(log, |change| change.has_earlier);
+    if !unfinished.is_empty() {
+        remarks.push(format!("; an earlier run had left {unfinished} unfinished"));
     }
     if log.has_changed_packages || log.pending.iter().any(|change| change.file.is_none()) {
         remarks.push("; its packages stay".to_owned());
     }
-    remarks.dedup();
     if remarks.is_empty() {
         return "rolled back to the old state".to_owned();
     }
@@ -89,4 +88,13 @@ fn name_commands(log: &ChangeLog, is_followed_by_undo: bool) -> String {
         .map(|sent| format!("`{}`", abbreviate(&sent.command)))
         .collect();
     names.join(", ")
+}
+
+fn name_files(log: &ChangeLog, is_meant: impl Fn(&PendingChange) -> bool) -> String {
+    let changes = log.pending.iter();
+    let files: Vec<&str> = changes
+        .filter(|change| !change.is_of_undo && is_meant(change))
+        .filter_map(|change| Some(change.file.as_ref()?.resolved.as_str()))
+        .collect();
+    files.join(", ")
 }

@@ -28,6 +28,13 @@ for kind in file new folder; do
     no_leftovers
     ends 0 run job; [ ! -e handled ]
 
+    # The command that another job advises drops it.
+    cut_short
+    ends 0 run other
+    eval "$(grep -o 'rm -rf .*' said | head -n 1)"
+    ends 0 run job; [ ! -e handled ]
+    no_leftovers
+
     # A reload after the step clears it for every job.
     cut_short
     ends 0 run reload; reloads 1
