@@ -8,6 +8,7 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::{RepeatedBlock, fails};
 use crate::check::Origin;
+use crate::check::conventions::ON_CHANGING_BLOCK;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
@@ -61,7 +62,7 @@ impl Executor<'_> {
                 let flowing = self.scoped_in((context, cleanups), inner.clone(), source).await;
                 self.filter_named(&inner, value, flowing).await
             }
-            None if self.has_held_back() && !self.is_known_in_dry_run(context, value) => Ok(Value::unknown(
+            None if self.depends_on_skipped(context, value) => Ok(Value::unknown(
                 "it depends on a change that is not made in a dry run",
             )),
             None => self.value(&inner, value).await,
@@ -115,6 +116,16 @@ impl Executor<'_> {
         Ok(Truth::from(taken))
     }
 
+    /// Whether a value may depend on a change that a dry run has skipped. The checks of a host are measured as it is.
+    fn depends_on_skipped(&self, context: &ExecutionContext, written: &Written) -> bool {
+        self.has_held_back()
+            && !context
+                .path
+                .parts()
+                .any(|part| part.starts_with(ON_CHANGING_BLOCK))
+            && !self.is_known_in_dry_run(context, written)
+    }
+
     fn is_known_in_dry_run(&self, context: &ExecutionContext, written: &Written) -> bool {
         match &written.node {
             Expression::Group(inner) | Expression::Not(inner) => self.is_known_in_dry_run(context, inner),
@@ -152,16 +163,16 @@ impl Executor<'_> {
         otherwise: &[Step],
         cleanups: &Cleanups,
     ) -> StepOutcome {
-        let truth = if self.has_held_back() && !self.is_known_in_dry_run(context, condition) {
+        let truth = if self.depends_on_skipped(context, condition) {
             Truth::Unknown("unknown in a dry run".into())
         } else {
             self.truth_or_assume(context, condition, (body, otherwise))
                 .await?
         };
         // A host that does not answer does not work, and the operator's own next step will say why.
-        let is_declared = self.plan.program.declared_at(context.span).is_some() && !self.is_dry_run();
+        let is_declared = self.plan.program.declared_at(context.span).is_some();
         let truth = match truth {
-            Truth::Unknown(_) if is_declared => Truth::No,
+            Truth::Unknown(_) if is_declared && !self.depends_on_skipped(context, condition) => Truth::No,
             truth => truth,
         };
         match truth {

@@ -51,7 +51,10 @@ pub(super) struct Tally {
 impl Tally {
     pub fn add(&mut self, node: NodeName, result: StepResult, outcome: StepOutcome) {
         match result {
-            StepResult::RunFailure(failure) => self.failures.push(failure),
+            StepResult::RunFailure(failure) => {
+                self.values.push((node, Value::unknown(failure.message.as_str())));
+                self.failures.push(failure);
+            }
             StepResult::Done | StepResult::Skipped(_) | StepResult::NotReached => {
                 self.done.insert(node.clone());
                 self.values
@@ -543,9 +546,9 @@ impl Executor<'_> {
         }
         let mut failures = tally.failures.clone();
         failures.extend(self.ask_started(context).await);
+        let mut values = tally.values;
+        values.sort_by(|left, right| left.0.cmp(&right.0));
         if failures.is_empty() {
-            let mut values = tally.values;
-            values.sort_by(|left, right| left.0.cmp(&right.0));
             return Ok(gather(values));
         }
         // Failures that are tolerated must not turn a pause into a failure, with its undos.
@@ -562,9 +565,7 @@ impl Executor<'_> {
                 let (place, by) = (context.place(), CaughtBy::Tolerated);
                 self.record(EventKind::Caught { place, by, failure });
             }
-            return paused.map_or(Ok(gather(tally.values)), |it| {
-                Err(Interrupt::RunFailure(Box::new(it)))
-            });
+            return paused.map_or(Ok(gather(values)), |it| Err(Interrupt::RunFailure(Box::new(it))));
         }
         let worst = failures.into_iter().max_by_key(|failure| failure.kind);
         Err(worst.map_or(Interrupt::Skipped(String::new()), |worst| {
