@@ -41,6 +41,13 @@ pub(crate) struct DeclaredService {
     pub start_limit: Option<Duration>,
 }
 
+impl DeclaredService {
+    /// How long it may take to work again, and its balancer to answer.
+    pub(crate) fn start_limit(&self) -> Duration {
+        self.start_limit.unwrap_or(Duration::from_mins(5))
+    }
+}
+
 /// One line, which a resume compares with that of its journal.
 impl fmt::Display for DeclaredService {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {

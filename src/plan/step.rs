@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::check::conventions::LOSING;
 use crate::check::{Program, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::{Inventory, NodeName};
+use crate::inventory::{DeclaredService, Inventory, NodeName};
 use crate::library::{LocalFiles, NoFiles};
 use crate::syntax::{
     Arguments, CommandCall, Expression, Mode, NodeExpression, OnOption, ServiceAction, ServiceCall,
@@ -74,6 +74,16 @@ impl Plan {
             step_count: 0,
             files: Arc::new(NoFiles),
         }
+    }
+
+    /// The table of the inventory for which quorate has written the text at this place.
+    pub(crate) fn declared_service_at(&self, at: Span) -> Option<&DeclaredService> {
+        let module = self.program.declared_at(at)?;
+        let has_guard = |service: &&DeclaredService| {
+            let guard = self.program.guard(module, &format!("{}-works", service.name));
+            guard.is_some_and(|guard| guard.module == module)
+        };
+        self.inventory.installation.services.iter().find(has_guard)
     }
 
     /// The secrets among the arguments that are blotted out of what hosts print.

@@ -26,6 +26,13 @@ pub(super) const ACT_LIMIT: Duration = Duration::from_secs(300);
 /// How long a probe may take unless told.
 pub(super) const PROBE_LIMIT: Duration = Duration::from_secs(30);
 
+/// The pauses between the tries of `leave` and `back` double, as each try prints its error.
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const LONGEST_PAUSE: Duration = Duration::from_secs(30);
+/// The statuses of a shell that cannot start a program.
+const NOT_EXECUTABLE: i32 = 126;
+const NOT_FOUND: i32 = 127;
+
 /// Longer standard error may have been cut before the lines of the observer.
 const WHOLE_ERRORS: usize = 1_000_000;
 
@@ -74,6 +81,8 @@ pub(super) struct Act {
     pub observation: Cell<Option<Observation>>,
     /// Whether any reply has come.
     pub has_reply: Cell<bool>,
+    /// The exit status of the last one.
+    status: Cell<Option<i32>>,
     /// Whether it asks for the local source of a `copy`, which the run reads itself.
     pub reads_source: bool,
 }
@@ -95,6 +104,7 @@ impl Act {
             preview: None,
             observation: Cell::default(),
             has_reply: Cell::default(),
+            status: Cell::default(),
             reads_source: false,
         }
     }
@@ -315,9 +325,16 @@ impl Executor<'_> {
         act: &Act,
     ) -> Result<Option<Outcome>, Interrupt> {
         let outcome = self.send_once(context, act).await;
-        let has_failed =
-            matches!(&outcome, Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Failed);
-        let change = HostChange::of(self, context).filter(|_| has_failed && context.undo.is_some());
+        if !is_failed(&outcome) {
+            return outcome;
+        }
+        if let Some(service) = self.plan.declared_service_at(context.span)
+            && act.purpose == Purpose::Act
+            && matches!(act.settles, CompletionCheck::Nobody)
+        {
+            return Box::pin(self.ask_balancer_again(context, act, service.start_limit(), outcome)).await;
+        }
+        let change = HostChange::of(self, context).filter(|_| context.undo.is_some());
         let Some(change) = change else {
             return outcome;
         };
@@ -325,6 +342,29 @@ impl Executor<'_> {
             return outcome;
         }
         Box::pin(self.send_once(context, act)).await
+    }
+
+    /// `leave` and `back` may run twice, and their balancer may be rebooting. Only the pauses count towards the limit, so
+    /// that a replay makes as many tries.
+    async fn ask_balancer_again(
+        &self,
+        context: &ExecutionContext,
+        act: &Act,
+        limit: Duration,
+        mut outcome: Result<Option<Outcome>, Interrupt>,
+    ) -> Result<Option<Outcome>, Interrupt> {
+        let mut left = self.environment.limit_wait(limit, Duration::ZERO);
+        let mut pause = FIRST_PAUSE;
+        let cannot_run = || matches!(act.status.get(), Some(NOT_EXECUTABLE | NOT_FOUND));
+        while is_failed(&outcome) && !cannot_run() && !left.is_zero() {
+            pause = pause.min(left);
+            self.wait_unless_interrupted(context, &act.what, self.pause(context, pause))
+                .await?;
+            left -= pause;
+            pause = LONGEST_PAUSE.min(pause * 2);
+            outcome = self.send_once(context, act).await;
+        }
+        outcome
     }
 
     async fn send_once(&self, context: &ExecutionContext, act: &Act) -> Result<Option<Outcome>, Interrupt> {
@@ -403,6 +443,8 @@ impl Executor<'_> {
             replied = self.io.transport.settle(&request, &settlement).await;
         }
         act.has_reply.set(replied.is_ok());
+        act.status
+            .set(replied.as_ref().ok().map(|outcome| outcome.status));
         let is_assumed = replied.as_mut().is_ok_and(Outcome::take_assumed) && self.is_simulation();
         if is_assumed {
             context.note_assumed(context.node());
@@ -610,6 +652,11 @@ impl Executor<'_> {
             _ => Ok(()),
         }
     }
+}
+
+/// Whether a command has run to its end, and failed.
+fn is_failed<T>(outcome: &Result<T, Interrupt>) -> bool {
+    matches!(outcome, Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Failed)
 }
 
 /// Whether the answer depends on output that was too long to keep.

@@ -42,6 +42,8 @@ pub(in crate::run) struct ChangeLog {
     pub(super) waiting: Vec<Return>,
     /// Whether the host has left its pools, and is back in them.
     pub(super) has_returned: bool,
+    /// Whether its last return has failed, so that it may be out of a pool although it works.
+    pub(super) has_failed_return: bool,
 }
 
 #[derive(Debug, Clone)]

@@ -131,7 +131,13 @@ impl HostChange<'_, '_> {
         for dropped in back.cleanups.extract_if(.., stays_out) {
             run.settle_cleanup(&dropped);
         }
+        let count_failed = || run.state.borrow().failed_cleanups.len();
+        let failed_before = count_failed();
         let outcome = run.clean_up(outcome, RefCell::new(back.cleanups)).await;
+        if !back.pools.is_empty() {
+            let has_failed_return = count_failed() > failed_before;
+            self.log().has_failed_return = has_failed_return;
+        }
         if !has_failed(&outcome) {
             for pool in back.pools.iter().filter(|_| !run.is_dry_run()) {
                 run.gate().confirm_back(&back.context, pool).await?;

@@ -46,7 +46,11 @@ impl HostChange<'_, '_> {
                     && run.gate().tokens_of(role).contains(self.node);
                 serves = serves && !is_out && run.gate().is_member_up(&there, role, self.node).await;
             }
-            text += if serves { "; serves" } else { "; does not serve" };
+            if !serves {
+                text += "; does not serve";
+            } else if !log.has_failed_return {
+                text += "; serves";
+            }
         }
         let place = self.context.further(HOST_STATE).place();
         run.record(EventKind::Note { place, text });
