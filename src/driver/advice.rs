@@ -1,12 +1,14 @@
 //! What `status` adds for a system that is not healthy: the logs of its missing members, and the next step.
 
+use std::sync::Arc;
+
 use futures_util::future::join_all;
 
 use crate::check::ServiceDefinition;
 use crate::check::conventions::NEXT_STEPS;
 use crate::evaluate::Reply;
 use crate::inventory::{NodeName, NodeSet};
-use crate::plan::Plan;
+use crate::plan::{Plan, ServiceTarget};
 use crate::run::{Inspector, MemberLog, SystemStatus};
 use crate::value::{CommandLine, Privilege, Value, quote};
 
@@ -45,11 +47,31 @@ pub(super) async fn advise(
             .collect();
     }
     if system.next_steps.is_empty() {
-        let start = |(service, nodes): &(&std::sync::Arc<ServiceDefinition>, NodeSet)| {
-            format!("on {} < start {} >", quote(&nodes.to_string()), service.name)
-        };
-        system.next_steps = down.iter().map(start).collect();
+        for (service, nodes) in &down {
+            system
+                .next_steps
+                .extend(bring_up(inspector, service, nodes).await);
+        }
     }
+}
+
+/// A `start` would do nothing for a unit that runs, but does not work.
+async fn bring_up(
+    inspector: &Inspector<'_>,
+    service: &Arc<ServiceDefinition>,
+    nodes: &NodeSet,
+) -> Vec<String> {
+    let target = ServiceTarget::whole(service.clone());
+    let asked = nodes
+        .iter()
+        .map(async |node| inspector.runs(node, &target).await.then(|| node.clone()));
+    let running: NodeSet = join_all(asked).await.into_iter().flatten().collect();
+    let stopped = nodes.difference(&running);
+    [("start", stopped), ("restart", running)]
+        .into_iter()
+        .filter(|(_, nodes)| !nodes.is_empty())
+        .map(|(action, nodes)| format!("on {} < {action} {} >", quote(&nodes.to_string()), service.name))
+        .collect()
 }
 
 async fn read_log(

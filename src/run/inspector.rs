@@ -110,6 +110,13 @@ impl Inspector<'_> {
         drop(self.0.scoped(context, steps).await);
     }
 
+    /// Whether the unit of a service runs, however well.
+    pub async fn runs(&self, node: &NodeName, target: &ServiceTarget) -> bool {
+        let context = context_on("", node, false);
+        let status = self.0.services().status(&context, node, target).await;
+        matches!(status, Ok(Some(true)))
+    }
+
     pub async fn service_command(
         &self,
         node: &NodeName,
