@@ -14,13 +14,14 @@ use crate::driver::{
     ConnectionOptions, Interrupted, JournaledRun, LockOptions, Setting, describe_self, output_folder,
     pause_file, write_now,
 };
-use crate::journal::{OverriddenFinding, Recorder};
+use crate::journal::{Opening, OverriddenFinding, Recorder};
 use crate::journal::{Pausing, RunFailureKind};
 use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{
-    Detail, Direction, ErrorsOnly, JsonRecorder, LiveReport, LiveView, ReportStyle, RunName, TransferReport,
+    Detail, Direction, ErrorsOnly, JsonRecorder, Ledger, LiveReport, LiveView, ReportStyle, RunName,
+    TransferReport, ledger_of,
 };
 use crate::run::RunEnvironment;
 use crate::run::{Ending, RunOptions};
@@ -173,7 +174,10 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     let output_folder = recorded
         .map(|journaled| output_folder(&journaled.journal.borrow()))
         .transpose()?;
-    let notifier = recorded.and_then(|journaled| open_notifier(&project, &plan, journaled, report_options));
+    let opening = recorded.map(JournaledRun::opening).transpose()?;
+    let notifier = opening
+        .as_ref()
+        .and_then(|opening| open_notifier(&project, opening, report_options));
     if let Some(notifier) = &notifier {
         notifier.send(if is_resumed { "resumed" } else { "started" }, json!({}));
     }
@@ -195,6 +199,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         overridden: dropped,
         lock: LockOptions {
             run: journaled.as_ref().map(JournaledRun::lock_name).transpose()?,
+            runbook: opening.as_ref().map(|opening| opening.runbook_name().to_owned()),
             is_sole: journaled.as_ref().is_some_and(|journaled| journaled.is_sole),
             former_run: journaled.as_ref().and_then(JournaledRun::former_lock_name),
             ..report_options.lock.clone()
@@ -218,7 +223,9 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     drop(report);
     drop(setting);
     if let Some(notifier) = notifier.and_then(Rc::into_inner) {
-        tell_end(notifier, &ended, environment.has_paused.get());
+        let account = recorded.and_then(JournaledRun::account);
+        let ledger = account.as_ref().map(ledger_of).unwrap_or_default();
+        tell_end(notifier, &ended, &ledger, environment.has_paused.get());
     }
     let told = journaled.filter(|_| !options.dry_run).map(|journaled| {
         // `take-out` is repeated instead, and a resume would lack the input.
@@ -259,16 +266,16 @@ pub(super) fn tell_passed_over(passed_over: &PassedOver) {
 /// Begins to send word of a run, if the inventory says to whom.
 fn open_notifier(
     project: &Project,
-    plan: &Plan,
-    journaled: &JournaledRun,
+    opening: &Opening,
     report_options: &ReportOptions,
 ) -> Option<Rc<Notifier>> {
     let command = project.inventory().notify.as_ref()?;
     let (who, host) = describe_self();
     let facts = json!({
         "cluster": project.inventory().name,
-        "runbook": plan.program.title,
-        "run": journaled.name(),
+        "runbook": Some(opening.runbook_name()).filter(|name| !name.is_empty()),
+        "parameters": opening.parameters(),
+        "run": opening.run,
         "who": who,
         "host": host,
         "reason": report_options.lock.reason,
@@ -278,27 +285,29 @@ fn open_notifier(
 }
 
 /// Sends word of the end, and says which messages were not delivered.
-fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, has_paused: bool) {
-    match ended {
-        Ok(ending) if ending.exit_code == 0 => notifier.send("ended", json!({"exit_code": 0})),
+fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, ledger: &Ledger, has_paused: bool) {
+    let (event, mut more) = match ended {
+        Ok(ending) if ending.exit_code == 0 => ("ended", json!({"exit_code": 0})),
         Ok(ending) => {
             let failure = ending.failure.as_ref();
-            notifier.send(
-                // This event is documented only for a pause between hosts.
-                if has_paused && ending.exit_code == 9 {
-                    RunFailureKind::Paused.key()
-                } else {
-                    "failed"
-                },
-                json!({
-                    "exit_code": ending.exit_code,
-                    "message": failure.map(|failure| &failure.message),
-                    "node": failure.and_then(|failure| failure.node.as_ref()).map(ToString::to_string),
-                }),
-            );
+            // This event is documented only for a pause between hosts.
+            let event = if has_paused && ending.exit_code == 9 {
+                RunFailureKind::Paused.key()
+            } else {
+                "failed"
+            };
+            let more = json!({
+                "exit_code": ending.exit_code,
+                "message": failure.map(|failure| &failure.message),
+                "node": failure.and_then(|failure| failure.node.as_ref()).map(ToString::to_string),
+            });
+            (event, more)
         }
-        Err(error) => notifier.send("failed", json!({"message": error.to_string()})),
-    }
+        Err(error) => ("failed", json!({"message": error.to_string()})),
+    };
+    more["done"] = json!(ledger.done_on().to_string());
+    more["failed"] = json!(ledger.failed_on().to_string());
+    notifier.send(event, more);
     for why in notifier.finish() {
         say(&format!("warning: the [notify] command failed: {why}\n"));
     }

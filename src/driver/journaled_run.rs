@@ -4,10 +4,10 @@ use std::path::Path;
 use std::rc::Rc;
 
 use super::LivenessLock;
-use super::journal_folder::{describe_self, journal_folder, name_run, name_side, write_now};
+use super::journal_folder::{describe_self, journal_folder, load_account, name_run, name_side, write_now};
 use super::local_files::current_folder;
 use crate::inventory::{Inventory, describe_without_secrets, write_kept_inventory};
-use crate::journal::{BECOME_FLAG, Journal, JournalError, Opening, RunJournal};
+use crate::journal::{Account, BECOME_FLAG, Journal, JournalError, Opening, RunJournal};
 use crate::library::{RUNBOOKS, Shipped};
 use crate::plan::Plan;
 use crate::project::read::find_runbook;
@@ -35,6 +35,19 @@ impl JournaledRun {
     /// The run's name.
     pub fn name(&self) -> String {
         self.journal.borrow().name().to_owned()
+    }
+
+    /// Its first entry as the journal has it, and so without secrets.
+    pub(crate) fn opening(&self) -> Result<Opening, ProjectError> {
+        let journal = self.journal.borrow();
+        Ok(journal.whole().opening(journal.name())?.unwrap_or_default())
+    }
+
+    /// The run as its journal has it so far.
+    pub(crate) fn account(&self) -> Option<Account> {
+        let mut journal = self.journal.borrow_mut();
+        journal.commit(false).ok()?;
+        load_account(journal.whole(), journal.name()).ok()?
     }
 
     /// Its name in the maintenance lock. If a copy of the run may continue elsewhere, it also names this
@@ -222,7 +235,7 @@ impl Project {
 
 fn open_run(mut opening: Opening, inventory: &Inventory) -> Result<JournaledRun, ProjectError> {
     let journal = Journal::open(&journal_folder()?)?;
-    opening.run = name_run(&opening.title);
+    opening.run = name_run(opening.runbook_name());
     let liveness_lock =
         LivenessLock::begin(journal.folder(), &opening.run)?.ok_or_else(|| ProjectError::NotKept {
             path: journal.folder().display().to_string(),

@@ -30,6 +30,8 @@ const FREE_LIMIT: Duration = Duration::from_secs(30);
 pub struct LockOptions {
     /// The name of the run; one is made up where there is none.
     pub run: Option<String>,
+    /// The name of its runbook, if the journal knows a better one than the `runbook` line.
+    pub runbook: Option<String>,
     /// Whether the run goes on with one of this name.
     pub goes_on: bool,
     /// Whether that one cannot be alive anywhere.
@@ -63,8 +65,8 @@ impl LockOptions {
         }
         let inventory = &plan.inventory;
         let seats = open_seats(inventory, transport)?;
-        let title = plan.program.title.clone().unwrap_or_default();
-        let claim = self.claim(kind, title, inventory);
+        let title = self.runbook.as_ref().or(plan.program.title.as_ref());
+        let claim = self.claim(kind, title.cloned().unwrap_or_default(), inventory);
         let local = inventory
             .nodes()
             .map(|it| it.name.clone())

@@ -111,6 +111,22 @@ pub struct Opening {
     pub after: Option<String>,
 }
 
+impl Opening {
+    /// The runbook's name, or else that of its file without the ending. It is empty for standard input.
+    pub(crate) fn runbook_name(&self) -> &str {
+        if !self.title.is_empty() || self.script == "-" {
+            return &self.title;
+        }
+        let stem = std::path::Path::new(&self.script).file_stem();
+        stem.and_then(|stem| stem.to_str()).unwrap_or_default()
+    }
+
+    /// The parameters that were given, without the secret ones.
+    pub(crate) fn parameters(&self) -> std::collections::BTreeMap<String, String> {
+        self.given.iter().cloned().collect()
+    }
+}
+
 /// A run was taken up again.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]

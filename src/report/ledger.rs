@@ -245,6 +245,13 @@ impl Ledger {
         all(done).difference(&all(others.collect()))
     }
 
+    /// The nodes on which a block has failed.
+    pub(crate) fn failed_on(&self) -> NodeSet {
+        let states = self.sets.iter().flat_map(SetLedger::by_state);
+        let failed = states.filter(|(state, _)| *state == NodeState::Failed);
+        failed.fold(NodeSet::default(), |all, (_, nodes)| all.with_all(&nodes))
+    }
+
     /// How many nodes of all sets are in `state`.
     pub fn count(&self, state: NodeState) -> usize {
         let sets = self.sets.iter().flat_map(SetLedger::by_state);

@@ -39,7 +39,7 @@ pub(crate) use difference::{changed_lines, common_items, describe_change, descri
 pub(crate) use json::{JsonRecorder, RunName};
 pub(crate) use leaves::Leaves;
 pub use ledger::Ledger;
-pub(crate) use ledger::{NodeState, SetLedger};
+pub(crate) use ledger::NodeState;
 pub use live::{Detail, LiveReport, ReportStyle};
 pub(crate) use owing::{OwedLedger, StoppedLedger};
 pub(crate) use page::{RunbookPage, escape_blocks, render_page, write_page};
@@ -47,7 +47,7 @@ pub use run_error::RunError;
 pub(crate) use screen::{Paint, neutralise_text};
 pub use show::{describe_account, write_account, write_html, write_markdown};
 pub(crate) use show::{
-    describe_history, describe_other_revision, escape_markdown, write_fenced, write_history,
+    describe_history, describe_other_revision, escape_markdown, ledger_of, write_fenced, write_history,
 };
 pub(crate) use summary::describe_ledger;
 pub(crate) use transfer::{Direction, TransferReport};

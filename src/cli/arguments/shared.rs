@@ -134,6 +134,7 @@ impl LockFlags {
     pub fn wishes(&self) -> LockOptions {
         LockOptions {
             run: None,
+            runbook: None,
             goes_on: false,
             is_sole: false,
             former_run: None,

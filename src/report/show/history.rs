@@ -1,12 +1,17 @@
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use console::measure_text_width;
+use console::{measure_text_width, truncate_str};
 use serde::Serialize;
 
 use crate::inventory::NodeSet;
 use crate::journal::{Account, Entry, EventKind, RunFailureKind, RunState};
 use crate::report::screen::write_length;
 use crate::report::{Paint, neutralise_text};
+use crate::value::quote;
+
+/// The table cuts a longer value. `show` and the JSON have all of it.
+const WIDEST_VALUE: usize = 40;
 
 /// A run as the history tells of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -29,6 +34,8 @@ pub struct HistoryRow {
     pub is_session: bool,
     /// The runbook's name, or that of its file.
     pub runbook: String,
+    /// The parameters that were given, without the secret ones.
+    pub parameters: BTreeMap<String, String>,
     /// How it ended, in a word or two.
     pub ended: String,
     /// The exit code, if it ended.
@@ -56,6 +63,7 @@ impl HistoryRow {
             dry_run: false,
             is_session: opening.is_session,
             runbook: name_runbook(&opening.title, &opening.script),
+            parameters: opening.parameters(),
             ended: account.state.key().to_owned(),
             exit_code: match account.state {
                 RunState::Ended { exit_code, .. } => Some(exit_code),
@@ -95,6 +103,13 @@ impl HistoryRow {
             true => "(session)".to_owned(),
             false => with_note(&self.runbook, self.dry_run, "dry run"),
         }
+    }
+
+    fn write_parameters(&self) -> String {
+        let write = |(name, value): (&String, &String)| {
+            format!("{name}={}", truncate_str(&quote(value), WIDEST_VALUE, "…"))
+        };
+        self.parameters.iter().map(write).collect::<Vec<_>>().join(" ")
     }
 
     /// How long it took; of a run that was broken off, nobody knows when it ended.
@@ -142,7 +157,7 @@ impl Column {
 }
 
 /// The columns of `quorate history`, from left to right.
-const COLUMNS: [Column; 8] = [
+const COLUMNS: [Column; 9] = [
     Column::of("RUN", |row| row.run.clone()),
     Column::of("WHEN", |row| row.when.clone()),
     Column::of("WHO", |row| format!("{}@{}", row.who, row.host)),
@@ -156,6 +171,7 @@ const COLUMNS: [Column; 8] = [
     },
     Column::of_number("TOOK", HistoryRow::write_took),
     Column::of_number("NODES", |row| row.node_count.to_string()),
+    Column::of("PARAMETERS", HistoryRow::write_parameters),
 ];
 
 /// The name of a runbook, or else of its file.
@@ -283,21 +299,26 @@ mod tests {
 
     #[test]
     fn runs_stand_in_columns() {
-        let accounts = [
+        let mut accounts = [
             account("ccc", "2026-11-28 09:00:00Z", true, Some(0)),
             account("bb\u{1b}", "2026-11-28 08:00:00Z", false, None),
             account("a", "2026-11-28 07:31:05Z", false, Some(0)),
         ];
+        accounts[2].opening.given = vec![
+            ("why".to_owned(), "two words".to_owned()),
+            ("release".to_owned(), "7".to_owned()),
+        ];
         let wanted = "\
-RUN  WHEN                  WHO          CLUSTER           RUNBOOK    ENDED            TOOK  NODES
+RUN  WHEN                  WHO          CLUSTER           RUNBOOK    ENDED            TOOK  NODES  PARAMETERS
 ccc  2026-11-28 09:00:00Z  anna@admin1  pcs1 (simulated)  (session)  done            2m05s      0
 bb␛  2026-11-28 08:00:00Z  anna@admin1  pcs1 (simulated)  drill      broken off  over 0.0s      0
-a    2026-11-28 07:31:05Z  anna@admin1  pcs1 (simulated)  drill      done            2m05s      0
+a    2026-11-28 07:31:05Z  anna@admin1  pcs1 (simulated)  drill      done            2m05s      0  release=7 why='two words'
 ";
         assert_eq!(describe_history(&accounts, false), wanted);
         let written = write_history(&accounts);
         assert_eq!(written[0]["is_session"], true);
         assert_eq!(written[1]["exit_code"], serde_json::Value::Null);
+        assert_eq!(written[2]["parameters"]["why"], "two words");
         assert_eq!(written[2]["took_ms"], 125_000);
     }
 }

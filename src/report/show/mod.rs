@@ -18,7 +18,7 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::Leaves;
+use super::{Leaves, Ledger};
 use crate::journal::{Account, RunState};
 
 pub(crate) use history::{describe_history, write_history};
@@ -26,6 +26,11 @@ pub(super) use html::wrap_html;
 pub use human::describe_account;
 pub(crate) use markdown::{escape_markdown, write_fenced};
 pub(crate) use other_revision::describe_other_revision;
+
+/// What a run of the journal comes to.
+pub(crate) fn ledger_of(account: &Account) -> Ledger {
+    moment::Replay::of(account).ledger(account)
+}
 
 /// Writes all that was kept of a run as one JSON object, and what it leaves behind.
 pub fn write_account(account: &Account) -> Value {
@@ -37,11 +42,10 @@ pub fn write_account(account: &Account) -> Value {
         written
     });
     let entries: Vec<Value> = entries.collect();
-    let ledger = moment::Replay::of(account).ledger(account);
     json!({
         "opening": account.opening,
         "state": write_state(&account.state),
-        "leaves": Leaves::of(&ledger),
+        "leaves": Leaves::of(&ledger_of(account)),
         "entries": entries,
     })
 }

@@ -11,7 +11,7 @@ use crate::inventory::{NodeName, NodeSet, forget_node};
 use crate::journal::{Account, EventKind, RunState, StepResult};
 use crate::plan::StepId;
 use crate::report::screen::write_length;
-use crate::report::{Ledger, NodeState, SetLedger, describe_ledger};
+use crate::report::{Ledger, describe_ledger};
 
 /// Tells a run for those who read of it after the event.
 pub(super) fn tell_story(account: &Account) -> Document {
@@ -63,9 +63,7 @@ pub(super) fn tell_story(account: &Account) -> Document {
         text: describe_ledger(&rest, &replay.sources, false),
         is_open: true,
     });
-    let states = ledger.sets.iter().flat_map(SetLedger::by_state);
-    let failed = states.filter(|(state, _)| *state == NodeState::Failed);
-    let failed = failed.fold(NodeSet::default(), |all, (_, nodes)| all.with_all(&nodes));
+    let failed = ledger.failed_on();
     let failed = match (&account.state, failed.is_empty()) {
         (_, true) => String::new(),
         (RunState::Ended { exit_code: 0, .. }, _) => format!(", but failed on {failed}"),
