@@ -37,9 +37,13 @@ macro_rules! stories {
 
 stories! {
     another_machine_puts_the_host_back
+    balancer_that_is_missing_gets_one_try
+    balancer_that_reboots_only_delays_the_run
+    balancer_that_stays_away_ends_the_run
     damaged_record_counts_as_out
     declared_service_comes_back_without_a_record
     drain_of_a_failed_repair_is_recorded
+    dry_run_measures_each_host_as_it_is
     harmless_failure_leaves_no_record
     lock_of_an_old_script_counts
     override_accepts_the_host_of_another_run
@@ -54,8 +58,11 @@ stories! {
     restart_in_an_undo_drains
     resume_after_a_rollback_asks
     resume_puts_the_repaired_host_back
+    run_is_named_after_its_file
     run_repairs_the_broken_host_first
     run_with_nothing_to_do_is_no_success
     run_without_the_lock_returns_no_host
     skipped_host_stays_out
+    status_advises_what_cures_the_host
+    tolerated_host_keeps_its_row
 }
