@@ -256,7 +256,10 @@ fn compare_deeds(case: &Case, found: &Done, done: &Done) -> Result<(), String> {
     for (act, count) in found.iter().filter(|_| !is_timed) {
         let expected = done.get(act).copied().unwrap_or_default();
         // A restart that was broken off is repeated, since its guards are asked anew.
-        let may_repeat = act.path.as_str().contains("restart ") || REPEATED.contains(&case.name.as_str());
+        let is_restart = act.path.as_str().contains("restart ");
+        // So is the end of a copy, which only removes the note and the backup if they are still there.
+        let is_forgetting = act.path.as_str().contains("_forget $_path ");
+        let may_repeat = is_restart || is_forgetting || REPEATED.contains(&case.name.as_str());
         if *count > expected && !may_repeat && !LYING.contains(&case.name.as_str()) {
             return Err(format!("{act:?} went well {count} times instead of {expected}"));
         }
