@@ -264,6 +264,8 @@ pub struct ServiceDefinition {
     pub command: Template,
     /// What its role may lose, and where that is written.
     pub budget: Option<Spanned<Budget>>,
+    /// The percentage of its group that the budget stands for, if it is written as one.
+    pub share: Option<u32>,
     /// `until GUARD`: gives a token back although the member is still away.
     pub until: Option<GuardCall>,
     /// `holding 12s`: for how long that guard must hold first.

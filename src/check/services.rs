@@ -40,6 +40,7 @@ pub(super) fn collect_service(
             .map(|parameter| define_parameter(parameter, findings)),
         group: String::new(),
         members: None,
+        share: None,
         command: Template {
             quoting: Quoting::Double,
             parts: Vec::new(),
@@ -141,8 +142,9 @@ pub(super) fn resolve_shares(declared: &mut Declared, inventory: &Inventory) {
             && let Budget::Domains(share, unit) = &budget.node
             && unit == "%"
         {
-            let members = inventory.group(&service.group).map_or(0, |it| it.len()) as u32;
-            budget.node = Budget::Nodes((members * share / 100).max(u32::from(*share > 0)));
+            let members = inventory.group(&service.group).map_or(0, |group| group.len());
+            service.share = Some(*share);
+            budget.node = Budget::share_of(*share, members);
         }
     }
 }

@@ -5,12 +5,14 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use super::arguments::{Color, HostFlags, RunFlags, RunbookFlags};
-use super::conduct::{Ready, ReportOptions, carry_out};
+use super::conduct::{Ready, ReportOptions, carry_out, write_cluster_options};
 use super::exit::{Exit, Stop};
 use super::run::{check_ssh_config, prepare_opened};
 use super::streams::{error_style, say};
 use crate::check::conventions::{MAY_STAY_OUT, ON_PUT_BACK, SILENCE_LENGTH};
-use crate::driver::{TAKE_OUT_TEXT, find_obstacle, is_interrupted_within, is_nested, write_in, write_now};
+use crate::driver::{
+    TAKE_OUT_TEXT, find_obstacle, is_interrupted_within, is_nested, write_catch_up, write_in, write_now,
+};
 use crate::inventory::{Absence, AbsenceCommand, NodeName};
 use crate::journal::RunFailureKind;
 use crate::project::{InventoryChoice, Project, read_limit};
@@ -129,6 +131,7 @@ fn prepare(flags: &HostFlags, length: Option<Duration>, dry_run: bool, color: Co
             ..RunbookFlags::default()
         },
         yes: flags.yes,
+        answer: flags.answer.clone(),
         dry_run,
         ssh: flags.ssh.clone(),
         lock: flags.lock.clone(),
@@ -156,6 +159,11 @@ fn prepare(flags: &HostFlags, length: Option<Duration>, dry_run: bool, color: Co
         }
     };
     drop(ready.environment.absence_command.set(absence_command));
+    let mut options = write_cluster_options(&ready.project, &flags.ssh.connection(false));
+    if flags.yes {
+        options += " --yes";
+    }
+    ready.environment.catch_up = Some(Box::new(move |run, host| write_catch_up(run, host, &options)));
     Ok(ready)
 }
 

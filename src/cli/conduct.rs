@@ -14,6 +14,7 @@ use crate::driver::{
     ConnectionOptions, Interrupted, JournaledRun, LockOptions, Setting, describe_self, output_folder,
     pause_file, write_now,
 };
+use crate::inventory::NodeSet;
 use crate::journal::{Opening, OverriddenFinding, Recorder};
 use crate::journal::{Pausing, RunFailureKind};
 use crate::plan::Plan;
@@ -111,7 +112,7 @@ impl ReportOptions {
 }
 
 /// What a command that is typed in the same folder needs in order to reach the same hosts.
-fn write_cluster_options(project: &Project, connection: &ConnectionOptions) -> String {
+pub(super) fn write_cluster_options(project: &Project, connection: &ConnectionOptions) -> String {
     let usual = Path::new("cluster.toml").canonicalize().ok();
     let is_usual = |file: &&Path| {
         usual.is_some()
@@ -166,6 +167,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
     });
     let cluster_options = || write_cluster_options(&project, &report_options.connection);
     environment.cluster_options.get_or_init(cluster_options);
+    environment.runbook.get_or_init(|| name_runbook(&project, &plan));
     // A dry run of a resume reads a journal, and leaves no trace.
     let recorded = journaled.as_ref().filter(|_| !options.dry_run);
     let style = error_style(color);
@@ -227,6 +229,9 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         let ledger = account.as_ref().map(ledger_of).unwrap_or_default();
         tell_end(notifier, &ended, &ledger, environment.has_paused.get());
     }
+    let dispensable = environment.dispensable.take();
+    let can_do_without = is_human && !dispensable.is_empty() && environment.absence_command.get().is_none();
+    let without = can_do_without.then_some(&dispensable);
     let told = journaled.filter(|_| !options.dry_run).map(|journaled| {
         // `take-out` is repeated instead, and a resume would lack the input.
         let has_input = report_options
@@ -237,6 +242,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         close_journaled(
             journaled,
             can_resume.then_some(&again),
+            without,
             is_human,
             report_options.quiet,
             ended.as_ref().ok().map(|it| it.exit_code),
@@ -249,11 +255,31 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         say(&project.render_run_failure(failure, &environment, style));
     }
     tell_passed_over(&passed_over);
-    if let Some(told) = &told {
-        say(told);
-    }
+    say(&told.unwrap_or_else(|| advise_new_run(without)));
     // The cluster is as the run left it, whether or not anybody could read of it.
     Ok(Exit::Run(ending.exit_code))
+}
+
+/// The runbook's name, or else that of its file.
+fn name_runbook(project: &Project, plan: &Plan) -> String {
+    let file = project.sources().files().next();
+    let stem = file.and_then(|(name, _)| Path::new(name).file_stem()?.to_str());
+    plan.program
+        .title
+        .as_deref()
+        .or(stem)
+        .unwrap_or_default()
+        .to_owned()
+}
+
+fn write_without_flag(hosts: &NodeSet) -> String {
+    format!("--without {}=\"why\"", quote(&hosts.to_string()))
+}
+
+fn advise_new_run(without: Option<&NodeSet>) -> String {
+    without.map_or_else(String::new, |hosts| {
+        format!("to do the other hosts, add {}\n", write_without_flag(hosts))
+    })
 }
 
 /// Tells what a simulated cluster did not know.
@@ -317,6 +343,7 @@ fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, ledger: &L
 fn close_journaled(
     journaled: JournaledRun,
     again: Option<&String>,
+    without: Option<&NodeSet>,
     is_human: bool,
     is_quiet: bool,
     exit_code: Option<u8>,
@@ -336,17 +363,24 @@ fn close_journaled(
     };
     match (exit_code, again) {
         _ if !is_human => {}
-        (Some(0 | 7), _) | (_, None) => told.push_str(&is_kept),
+        (Some(0 | 7), _) | (_, None) => told.extend([is_kept, advise_new_run(without)]),
         (Some(9), Some(again)) => {
             told.push_str(&format!("paused; continue with: quorate resume {name}{again}\n"))
         }
         (_, Some(again)) => {
             told.push_str(&is_kept);
             match Interrupted::find(&name) {
+                Ok(run) if run.account.has_left_nothing() => told.push_str(&advise_new_run(without)),
                 Ok(run) if run.would_be_refused_again() => told.push_str(
                     "a resume would judge the same values again; after a repair, start a new run with `quorate run`\n",
                 ),
-                Ok(_) => told.push_str(&format!("continue with: quorate resume {name}{again}\n")),
+                Ok(_) => {
+                    told.push_str(&format!("continue with: quorate resume {name}{again}\n"));
+                    if let Some(hosts) = without {
+                        let flag = write_without_flag(hosts);
+                        told.push_str(&format!("or do only the other hosts: quorate resume {name}{again} {flag}\n"));
+                    }
+                }
                 Err(_) => {}
             }
         }

@@ -9,12 +9,13 @@ use super::arguments::{
 };
 use super::conduct::{ReportOptions, Subject, carry_out};
 use super::exit::{Exit, Stop};
-use super::on::count_nodes;
+use super::on::{count_nodes, remaining_nodes};
 use super::run::prepare_opened;
 use super::streams::error_style;
 use crate::inventory::NodeSet;
 use crate::project::{InventoryChoice, read_limit};
 use crate::report::Direction;
+use crate::run::COPY_TITLE;
 
 /// Copies files and folders to nodes: a run like any other.
 pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> {
@@ -43,14 +44,18 @@ pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> 
     }
     let mut project = flags.cluster.open(InventoryChoice::Found)?;
     let nodes = read_limit(nodes, project.inventory())?;
-    let problems = project.check_text("copy", &write_runbook(flags, files.len(), &nodes));
+    let remaining = remaining_nodes(&nodes, &flags.without, project.inventory())?;
+    let problems = project.check_text("copy", &write_runbook(flags, files.len(), &nodes, &remaining));
     let mut set = vec![format!("target={target}")];
     let named = [("owner", &flags.owner), ("mode", &flags.mode)];
-    set.extend(
-        named
-            .iter()
-            .filter_map(|(name, value)| Some(format!("{name}={}", value.as_ref()?))),
-    );
+    let mut subcommand = vec!["copy".to_owned()];
+    for (name, value) in named {
+        set.extend(value.iter().map(|value| format!("{name}={value}")));
+        subcommand.extend(value.iter().map(|value| format!("--{name}={value}")));
+    }
+    if flags.as_root {
+        subcommand.push("--as-root".to_owned());
+    }
     set.extend(
         (1..)
             .zip(files)
@@ -62,6 +67,8 @@ pub(super) fn copy_files(flags: &CopyFlags, color: Color) -> Result<Exit, Stop> 
             set,
             ..RunbookFlags::default()
         },
+        without: flags.without.clone(),
+        subcommand,
         yes: flags.yes,
         dry_run: flags.dry_run,
         fanout: flags.fanout,
@@ -141,11 +148,12 @@ fn split_place(place: &str) -> Result<(&str, &str), Stop> {
 }
 
 /// The runbook that does it.
-fn write_runbook(flags: &CopyFlags, count: usize, nodes: &NodeSet) -> String {
+fn write_runbook(flags: &CopyFlags, count: usize, nodes: &NodeSet, remaining: &NodeSet) -> String {
     let as_root = if flags.as_root { ", as root" } else { "" };
-    let mut text = "## Copies files to a set of nodes.\nrunbook copy-files\n\nparam target: path\n\
-                    param owner: string = \"\"\nparam mode: string = \"\"\n"
-        .to_owned();
+    let mut text = format!(
+        "## Copies files to a set of nodes.\nrunbook {COPY_TITLE}\n\nparam target: path\n\
+         param owner: string = \"\"\nparam mode: string = \"\"\n"
+    );
     let files = || (1..=count).map(|number| format!("file-{number}"));
     let names: Vec<String> = files().map(|file| format!("${file}")).collect();
     text.extend(files().map(|file| format!("param {file}: path\n")));
@@ -154,7 +162,7 @@ fn write_runbook(flags: &CopyFlags, count: usize, nodes: &NodeSet) -> String {
         text,
         "\nconfirm \"Copy {} to $target on {}?\"\non '{nodes}' in parallel{as_root} <\n",
         names.join(", "),
-        count_nodes(nodes)
+        count_nodes(remaining)
     );
     let shown = if flags.show_private {
         " show-private=yes"

@@ -7,8 +7,8 @@ use std::time::Duration;
 use super::arguments::{Color, ExpandedFlags, RunFlags, RunbookFlags};
 use super::exit::{Exit, Stop};
 use super::expand::{MODULES, checksum_local_files, checksums};
-use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
-use super::run::{check_ssh_config, read_answers, run_prepared};
+use super::prepare::{PreparedPlan, prepare_plan};
+use super::run::{check_ssh_config, read_answers, read_request, run_prepared};
 use super::streams::error_style;
 use crate::listing::{Pins, Script};
 use crate::project::{InventoryChoice, Project, read_limit, read_text};
@@ -27,7 +27,7 @@ pub(super) fn run_expanded(flags: &ExpandedFlags, color: Color) -> Result<Exit, 
     apply_limit(&mut run.runbook, &pins, &project)?;
     apply_parameters(&mut run.runbook, &flags.assignments, &pins, &project);
     check_ssh_config(run.ssh.ssh_config.as_deref())?;
-    let request = PlanRequest::read(&run.runbook)?;
+    let request = read_request(&run)?;
     let prepared = prepare_plan((project, problems), request, error_style(color))?;
     refuse_other_files(&pins, &prepared)?;
     run_prepared(&run, prepared, answers, color)

@@ -11,13 +11,12 @@ use super::run::{asks_on_failure, prepare_opened};
 use super::streams::{error_style, is_live, say};
 use crate::check::conventions::{WATCH, WORKS};
 use crate::diagnostic::Problems;
-use crate::driver::{PARENT_CLUSTER, ROLLING_TITLE, Setting};
-use crate::inventory::{ALL_NODES, NodeSet};
+use crate::driver::{PARENT_CLUSTER, Setting};
+use crate::inventory::{ALL_NODES, Inventory, NodeSet};
 use crate::project::options::find_inventory;
-use crate::project::{InventoryChoice, Project, ProjectError, read_limit};
+use crate::project::{InventoryChoice, Project, ProjectError, limit_without, read_limit, read_without};
 use crate::report::NodeAnswers;
-use crate::run::RunEnvironment;
-use crate::run::RunOptions;
+use crate::run::{ON_NODES_TITLE, ROLLING_TITLE, RunEnvironment, RunOptions};
 use crate::shell::{
     CommandText, Opacity, find_disruptions, has_checked_pipe, may_disturb_host, opacity, read_command,
     reads_program,
@@ -62,8 +61,10 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
             true => read_limit(ALL_NODES, project.inventory()),
             false => Err(error),
         })?;
+    let named = nodes;
+    let nodes = remaining_nodes(&named, &flags.without, project.inventory())?;
     let pipes = Pipes::open(flags, &nodes, project.is_simulated())?;
-    let problems = project.check_text("on", &write_runbook(flags, &nodes, pipes.has_input()));
+    let problems = project.check_text("on", &write_runbook(flags, &named, &nodes, pipes.has_input()));
     let opened = (project, problems);
     // The same command on other hosts is another job.
     let hosts = flags.rolling.then(|| format!("hosts={}", count_nodes(&nodes)));
@@ -97,6 +98,7 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
     }
     let style = error_style(color);
     let request = PlanRequest {
+        without: &flags.without,
         former_overrides: &[PIPES.to_owned()],
         ..PlanRequest::read(&runbook)?
     };
@@ -104,6 +106,8 @@ pub(super) fn run_on_nodes(flags: &OnFlags, color: Color) -> Result<Exit, Stop> 
         say("to run a command that makes changes, use: quorate on NODES --act COMMAND\n");
     })?;
     let options = RunOptions {
+        limit: prepared.limit,
+        without: prepared.without,
         fan_out: usize::from(flags.fanout.unwrap_or(0)),
         ..RunOptions::default()
     };
@@ -187,6 +191,13 @@ fn act(
 ) -> Result<Exit, Stop> {
     let run = RunFlags {
         runbook,
+        without: flags.without.clone(),
+        // The journal does not keep the input.
+        subcommand: if pipes.has_input() {
+            Vec::new()
+        } else {
+            flags.subcommand()
+        },
         yes: flags.yes,
         dry_run: flags.dry_run,
         fanout: flags.fanout,
@@ -239,8 +250,8 @@ fn open_cluster(flags: &OnFlags) -> Result<Project, Stop> {
     }
 }
 
-/// The runbook that does it.
-fn write_runbook(flags: &OnFlags, nodes: &NodeSet, has_input: bool) -> String {
+/// The runbook that does it. It names all `nodes`, so that those of `--without` remember what they have missed.
+fn write_runbook(flags: &OnFlags, nodes: &NodeSet, remaining: &NodeSet, has_input: bool) -> String {
     let as_root = if flags.as_root { ", as root" } else { "" };
     let limit = flags.timeout.map_or_else(
         || match (flags.rolling, flags.act) {
@@ -255,7 +266,11 @@ fn write_runbook(flags: &OnFlags, nodes: &NodeSet, has_input: bool) -> String {
         true => format!(" input-file='{PIPED_INPUT}'"),
         false => String::new(),
     };
-    let title = if flags.rolling { ROLLING_TITLE } else { "on-nodes" };
+    let title = if flags.rolling {
+        ROLLING_TITLE
+    } else {
+        ON_NODES_TITLE
+    };
     let mut text =
         format!("## One command on a set of nodes.\nrunbook {title}\n\nparam command: command\n\n");
     if flags.works.is_some() || flags.watch.is_some() {
@@ -279,7 +294,7 @@ fn write_runbook(flags: &OnFlags, nodes: &NodeSet, has_input: bool) -> String {
         true => write!(
             text,
             "confirm \"Run `$command` on {}?\"\non '{nodes}' in parallel{as_root} < run $command{limit}{input} >\n",
-            count_nodes(nodes)
+            count_nodes(remaining)
         ),
         false => writeln!(
             text,
@@ -292,6 +307,17 @@ fn write_runbook(flags: &OnFlags, nodes: &NodeSet, has_input: bool) -> String {
 fn write_local_command(flags: &OnFlags) -> String {
     let text = crate::library::write_with_host(&flags.command.join(" "), HOST_MARK);
     format!("export {PARENT_CLUSTER}=$cluster && {text}")
+}
+
+/// The nodes that `--without` leaves to a command.
+pub(super) fn remaining_nodes(
+    nodes: &NodeSet,
+    without: &[String],
+    inventory: &Inventory,
+) -> Result<NodeSet, Stop> {
+    let without = read_without(without, inventory)?;
+    let without = without.into_iter().map(|without| without.node).collect();
+    Ok(limit_without(Some(nodes.clone()), &without, inventory)?.unwrap_or_default())
 }
 
 /// Nodes in a question: `n1`, or `3 nodes, n[1-3]`.

@@ -11,9 +11,10 @@ use crate::inventory::NodeSet;
 use crate::journal::OverriddenFinding;
 use crate::plan::Plan;
 use crate::project::{
-    InventoryChoice, Project, check_overrides, drop_overridden, read_limit, read_overrides,
+    InventoryChoice, Project, check_overrides, drop_overridden, limit_without, read_limit, read_overrides,
+    read_without,
 };
-use crate::run::Override;
+use crate::run::{Override, Without};
 
 /// What a runbook is to be planned with.
 pub(super) struct PlanRequest<'a> {
@@ -21,6 +22,8 @@ pub(super) struct PlanRequest<'a> {
     pub given: Settings,
     /// `--limit`.
     pub limit: Option<&'a str>,
+    /// `--without`, which narrows the limit.
+    pub without: &'a [String],
     /// `--override`.
     pub overrides: &'a [String],
     /// Those of a run that is resumed. A later release may not know their names any more.
@@ -47,6 +50,7 @@ impl<'a> PlanRequest<'a> {
         Ok(PlanRequest {
             given,
             limit: flags.limit.as_deref(),
+            without: &[],
             overrides: &flags.overrides,
             former_overrides: &[],
             needs_secrets: true,
@@ -62,6 +66,7 @@ pub(super) struct PreparedPlan {
     pub plan: Plan,
     pub given: BTreeMap<String, String>,
     pub limit: Option<NodeSet>,
+    pub without: Vec<Without>,
     pub overrides: Vec<Override>,
     /// What is wrong with it, and overridden.
     pub dropped: Vec<OverriddenFinding>,
@@ -125,6 +130,8 @@ pub(super) fn prepare_plan(
         .limit
         .map(|text| read_limit(text, &inventory))
         .transpose()?;
+    let without = read_without(request.without, &inventory)?;
+    let absent: NodeSet = without.iter().map(|without| without.node.clone()).collect();
     let new_overrides = read_overrides(request.overrides, &inventory)?;
     let mut overrides = read_overrides(request.former_overrides, &inventory)?;
     overrides.extend(new_overrides.iter().cloned());
@@ -171,9 +178,12 @@ pub(super) fn prepare_plan(
         true => project.outline(&given),
         false => project.plan(&given),
     };
+    let limit = limit_without(limit, &absent, &inventory)?;
     let plan = plan.map(|mut plan| {
-        if let (Some(inside), Some(text)) = (&limit, request.limit) {
-            plan.set_limit(inside, &inventory.excluded_by(text));
+        if let Some(inside) = &limit {
+            let excluded = request.limit.map(|text| inventory.excluded_by(text));
+            plan.set_limit(inside, &excluded.unwrap_or_default().with_all(&absent));
+            plan.do_without(&absent);
         }
         plan
     });
@@ -183,6 +193,7 @@ pub(super) fn prepare_plan(
             plan,
             given,
             limit,
+            without,
             overrides,
             dropped,
             has_risks,

@@ -15,13 +15,12 @@ use crate::diagnostic::Style;
 use crate::driver::{
     Continuation, Interrupted, RunList, StepMark, absolute_ssh_config, export_run, import_run, write_export,
 };
-use crate::inventory::NodeSet;
+use crate::inventory::{Inventory, NodeSet};
 use crate::journal::{Account, RunState};
 use crate::plan::{Plan, Step, StepKind};
-use crate::project::{limit_of_remaining, read_limit};
+use crate::project::{limit_of_remaining, read_limit, read_without};
 use crate::report::{describe_other_revision, neutralise_text};
-use crate::run::RunEnvironment;
-use crate::run::RunOptions;
+use crate::run::{RunEnvironment, RunOptions, Without};
 use crate::transport::{Answers, StepPath};
 use crate::value::{CommandLine, quote, write_duration};
 
@@ -50,7 +49,10 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     }
     let report_options = read_report_options(flags, &interrupted)?;
     let prepared = prepare(flags, &interrupted, style)?;
-    let (project, plan) = (prepared.project, prepared.plan);
+    let project = prepared.project;
+    let mut plan = prepared.plan;
+    let mut without = prepared.without;
+    let added = add_without(flags, &interrupted, &mut plan, &mut without)?;
     return_to_folder(&interrupted, &plan);
     let changes = interrupted.changes(&project);
     // The journal lacks them, and a default is not the value with which the run began.
@@ -77,7 +79,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         named,
         ..Answers::default()
     };
-    let mut left_out = NodeSet::default();
+    let mut left_out: NodeSet = added.iter().map(|without| without.node.clone()).collect();
     for hosts in &flags.skip {
         left_out.insert_all(&read_limit(hosts, project.inventory())?);
     }
@@ -125,6 +127,12 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         }
         let mut needed = Vec::from_iter(flags.accept_changes.then(|| "--accept-changes".to_owned()));
         needed.extend(flags.skip.iter().map(|it| format!("--skip {}", quote(it))));
+        needed.extend(
+            flags
+                .without
+                .iter()
+                .map(|without| format!("--without {}", quote(without))),
+        );
         needed.extend(flags.answer.iter().map(|it| format!("--answer {}", quote(it))));
         needed.extend(confirmations.missing.take());
         needed.dedup();
@@ -143,6 +151,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         limit: prepared.limit,
         fan_out: opening.fan_out,
         overrides: prepared.overrides,
+        without,
         step: opening.step,
         timeout: opening.timeout_ms.map(Duration::from_millis),
         dry_run: flags.dry_run,
@@ -161,6 +170,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     let continuation = Continuation {
         to_repeat,
         left_out,
+        without: added,
         is_dry_run: flags.dry_run,
     };
     let mut journaled = interrupted.reopen(&project, &changes, &continuation)?;
@@ -179,6 +189,34 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         again,
     };
     carry_out(&report_options, color, ready)
+}
+
+/// What the journal has of `--without`, as it is typed. A dead host may have been removed from the inventory.
+fn write_without<'s>(
+    stored: impl Iterator<Item = &'s (String, String)>,
+    inventory: &Inventory,
+) -> Vec<String> {
+    stored
+        .filter(|(node, _)| inventory.find(node).is_some())
+        .map(|(node, why)| format!("{node}={why}"))
+        .collect()
+}
+
+/// Adds the hosts of this resume and of earlier ones to `without`, and returns the former. The limit stays as it is,
+/// because the journal has steps on these hosts.
+fn add_without(
+    flags: &ResumeFlags,
+    interrupted: &Interrupted,
+    plan: &mut Plan,
+    without: &mut Vec<Without>,
+) -> Result<Vec<Without>, Stop> {
+    let earlier = write_without(interrupted.without_of_resumes(), &plan.inventory);
+    without.extend(read_without(&earlier, &plan.inventory)?);
+    let mut added = read_without(&flags.without, &plan.inventory)?;
+    added.retain(|new| without.iter().all(|known| known.node != new.node));
+    without.extend(added.iter().cloned());
+    plan.do_without(&without.iter().map(|without| without.node.clone()).collect());
+    Ok(added)
 }
 
 /// Relative paths mean what they meant in the run, wherever the operator is now.
@@ -397,8 +435,10 @@ fn prepare(flags: &ResumeFlags, interrupted: &Interrupted, style: Style) -> Resu
         let node = text.split('=').next().and_then(|it| it.split_once('@'));
         node.is_none_or(|(_, node)| inventory.find(node).is_some())
     });
+    let without = write_without(opening.without.iter(), inventory);
     let request = PlanRequest {
         given,
+        without: &without,
         limit: limit.as_deref(),
         overrides: &flags.overrides,
         former_overrides: &former_overrides,

@@ -22,7 +22,7 @@ pub(super) fn run_script(flags: &RunFlags, color: Color) -> Result<Exit, Stop> {
     let choice = flags.runbook.cluster.choice_or(InventoryChoice::Found);
     let opened = Project::open(&flags.runbook.file, &choice)?;
     check_ssh_config(flags.ssh.ssh_config.as_deref())?;
-    let prepared = prepare_plan(opened, PlanRequest::read(&flags.runbook)?, error_style(color))?;
+    let prepared = prepare_plan(opened, read_request(flags)?, error_style(color))?;
     run_prepared(flags, prepared, Answers::default(), color)
 }
 
@@ -57,8 +57,15 @@ pub(super) fn prepare_opened(
     opened: (Project, Problems),
     style: Style,
 ) -> Result<Ready, Stop> {
-    let prepared = prepare_plan(opened, PlanRequest::read(&flags.runbook)?, style)?;
+    let prepared = prepare_plan(opened, read_request(flags)?, style)?;
     make_ready(flags, prepared)
+}
+
+pub(super) fn read_request(flags: &RunFlags) -> Result<PlanRequest<'_>, Stop> {
+    Ok(PlanRequest {
+        without: &flags.without,
+        ..PlanRequest::read(&flags.runbook)?
+    })
 }
 
 fn make_ready(flags: &RunFlags, prepared: PreparedPlan) -> Result<Ready, Stop> {
@@ -70,6 +77,7 @@ fn make_ready(flags: &RunFlags, prepared: PreparedPlan) -> Result<Ready, Stop> {
         limit: prepared.limit,
         fan_out: usize::from(flags.fanout.unwrap_or(0)),
         overrides: prepared.overrides,
+        without: prepared.without,
         step: flags.step,
         timeout: flags.timeout,
         dry_run: flags.dry_run,
@@ -93,6 +101,7 @@ fn make_ready(flags: &RunFlags, prepared: PreparedPlan) -> Result<Ready, Stop> {
                 parameters: prepared.given,
                 limit: runbook.limit.clone(),
                 overrides: runbook.overrides.clone(),
+                subcommand: flags.subcommand.clone(),
                 ssh_config: ssh.ssh_config.clone(),
                 is_openssh_forced: ssh.is_openssh_forced(),
                 reason: flags.lock.reason.clone(),
@@ -145,6 +154,7 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
     let names = plan.question_names();
     let Some(unknown) = named.keys().find(|name| {
         !(names.contains(name.as_str())
+            || *name == crate::run::MISSED
             || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
             || crate::transport::resume_names::is_known(name)
             || ["undo-", "step-", "done-"]

@@ -21,30 +21,22 @@ use crate::transport::{SshTransport, Terminal, Transport};
 /// Tells a quorate that a command of `on --rolling --locally` has started which cluster its parent has locked.
 pub(crate) const PARENT_CLUSTER: &str = "QUORATE_ROLLING";
 
-/// Reads the records, unless nothing in the plan could depend on them. Those of the `resumed` run are its own.
+/// Reads the records, unless nothing in the plan could depend on them. A glance does not wait for a node that is off.
 pub(crate) async fn read_absences(
     plan: &Plan,
     transport: &dyn Transport,
     shared: &RunEnvironment,
-    (is_glance, resumed): (bool, Option<&str>),
+    is_glance: bool,
 ) {
     let program = &plan.program;
     let has_systems = program.guarded_services().next().is_some()
         || program.all_verbs().iter().any(|it| is_called_by_name(&it.name));
-    let takes_away = || {
-        plan.acting().is_some_and(|it| it.takes_away)
-            || plan.all_steps().any(|it| plan.compares_host(&it.kind))
-    };
-    if plan.inventory.is_simulated || !(has_systems || takes_away()) {
+    if plan.inventory.is_simulated || !(has_systems || plan.acting().is_some()) {
         return;
     }
     let mut board = AbsenceBoard::new(transport, &plan.inventory);
     board.needs_only_majority = is_glance;
-    let mut absences = board.read().await;
-    for record in &mut absences.records {
-        record.is_own = resumed == Some(&record.run);
-    }
-    shared.absences.replace(absences);
+    shared.absences.replace(board.read().await);
 }
 
 /// Writes the records while `work` goes on, and the last ones after it.

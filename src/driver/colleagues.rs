@@ -11,15 +11,13 @@ use super::journal_folder::write_now;
 use crate::diagnostic::Span;
 use crate::inventory::NodeSet;
 use crate::journal::{
-    Entry, Event, EventKind, FanOut, Opening, Recorder, RunFailure, RunFailureKind, StepResult,
+    Entry, Event, EventKind, FanOut, LeftChanges, Opening, Recorder, RunFailure, RunFailureKind, StepResult,
 };
-use crate::lock::{DONE, Notice, NoticeBoard, Notices, RUNNING};
+use crate::lock::{DONE, FORGOTTEN, Notice, NoticeBoard, Notices, RUNNING};
 use crate::report::neutralise_text;
-use crate::run::Ending;
+use crate::run::{Ending, ROLLING_TITLE};
 use crate::transport::{Answer, Person, Question, QuestionKind, StepPath, Terminal, name_user, resume_names};
 
-/// The title of the runbook of `quorate on --rolling`.
-pub(crate) const ROLLING_TITLE: &str = "on-rolling";
 /// These return a host to service, and change nothing else on it.
 const TAKE_OUT_TITLES: [&str; 2] = ["take-out", "put-back"];
 const REPEATS: &str = "and this run would repeat that work";
@@ -48,6 +46,7 @@ pub(super) struct Announcement<'a> {
     changes: Cell<usize>,
     was_exported: bool,
     has_changed: Cell<bool>,
+    left: RefCell<LeftChanges>,
     is_outdated: Cell<bool>,
     has_ended: Cell<bool>,
     news: Notify,
@@ -97,6 +96,7 @@ impl<'a> Announcement<'a> {
             changes: Cell::new(entries.iter().filter(|it| matches!(it, Entry::Sent(_))).count()),
             was_exported: entries.iter().any(|it| matches!(it, Entry::HandedOver(_))),
             has_changed: Cell::new(false),
+            left: RefCell::default(),
             is_outdated: Cell::new(false),
             has_ended: Cell::new(false),
             news: Notify::new(),
@@ -255,11 +255,14 @@ impl<'a> Announcement<'a> {
             .failure
             .as_ref()
             .filter(|it| self.is_runbook || it.kind == RunFailureKind::Paused);
+        let state = match failure.map(|failure| failure.kind) {
+            None => DONE,
+            Some(kind) if kind == RunFailureKind::Paused || self.left.borrow().are_left() => kind.key(),
+            Some(_) => FORGOTTEN,
+        };
         let own = {
             let mut notice = self.notice.borrow_mut();
-            failure
-                .map_or(DONE, |it| it.kind.key())
-                .clone_into(&mut notice.state);
+            state.clone_into(&mut notice.state);
             // The message of a failed step quotes its command and output, which may be private.
             match failure {
                 Some(failure) if failure.at == Span::default() => notice.cause.clone_from(&failure.message),
@@ -335,6 +338,7 @@ impl<'r, 'a> Announcing<'r, 'a> {
     }
 
     fn follow(&mut self, event: &Event) {
+        self.announcement.left.borrow_mut().take(&event.what);
         let (hosts, finished) = (&self.announcement.hosts, &self.announcement.finished);
         let is_in_block = |path: &StepPath| self.block.as_ref() == Some(&path.parent());
         match &event.what {

@@ -15,6 +15,7 @@ use crate::library::{RUNBOOKS, Shipped};
 use crate::project::standard::StandardModule;
 use crate::project::{InventoryChoice, Project, ProjectError};
 use crate::report::describe_change;
+use crate::run::Without;
 use crate::transport::StepPath;
 
 /// The name under which the journal has the runbook of `take-out` or `put-back`.
@@ -57,6 +58,8 @@ pub(crate) struct Continuation {
     pub to_repeat: Vec<StepPath>,
     /// `--skip`
     pub left_out: NodeSet,
+    /// Those of them that `--without` names.
+    pub without: Vec<Without>,
     /// Nothing is written to the journal.
     pub is_dry_run: bool,
 }
@@ -166,6 +169,14 @@ impl Interrupted {
             run: self.opening().run.clone(),
             why: format!("its parameter `{name}` contained the secret {origin}, which has changed"),
             help: ask_for_old_value(&origin),
+        })
+    }
+
+    /// The nodes that its resumes have added to `--without`, each with its reason.
+    pub(crate) fn without_of_resumes(&self) -> impl Iterator<Item = &(String, String)> {
+        self.account.entries.iter().flat_map(|(_, entry)| match entry {
+            Entry::Resumed(resumption) => resumption.without.as_slice(),
+            _ => &[],
         })
     }
 
@@ -429,6 +440,7 @@ impl Interrupted {
                 accepted: (!changes.told.is_empty()).then(|| changes.told.clone()),
                 texts: changes.has_texts.then(|| project.texts()),
                 inventory: changes.has_inventory.then(|| project.describe_inventory()),
+                without: continuation.without.iter().map(Without::stored).collect(),
             }));
             for block in self
                 .reverted
@@ -450,7 +462,7 @@ impl Interrupted {
                     step: WHOLE_HOST.to_owned(),
                     path: WHOLE_HOST.to_owned(),
                     node: Some(node.to_string()),
-                    why: "`resume --skip` leaves it out".to_owned(),
+                    why: "the resume leaves it out".to_owned(),
                 }));
             }
             journal.commit(true)?;

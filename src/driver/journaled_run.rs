@@ -12,7 +12,7 @@ use crate::library::{RUNBOOKS, Shipped};
 use crate::plan::Plan;
 use crate::project::read::find_runbook;
 use crate::project::{Project, ProjectError};
-use crate::run::RunOptions;
+use crate::run::{RunOptions, Without};
 use crate::transport::QuestionListener;
 use crate::value::Value;
 
@@ -110,6 +110,8 @@ pub struct RunArguments {
     pub limit: Option<String>,
     /// `--override`, each as it was given.
     pub overrides: Vec<String>,
+    /// The subcommand that has written the runbook, with the options that its parameters lack.
+    pub subcommand: Vec<String>,
     /// `--ssh-config`.
     pub ssh_config: Option<String>,
     /// `--ssh openssh`.
@@ -156,6 +158,8 @@ impl Project {
             secrets: secrets.into_iter().map(|(name, _)| name.clone()).collect(),
             limit: given.limit.clone(),
             overrides: given.overrides.clone(),
+            without: options.without.iter().map(Without::stored).collect(),
+            subcommand: given.subcommand.clone(),
             fan_out: options.fan_out,
             timeout_ms: options
                 .timeout

@@ -3,6 +3,7 @@
 mod absence;
 mod advice;
 mod calendar;
+mod catch_up;
 mod colleagues;
 pub(crate) mod connection_options;
 mod discovery;
@@ -32,7 +33,7 @@ mod watching;
 
 pub(crate) use absence::{PARENT_CLUSTER, find_obstacle, is_interrupted_within, is_nested, read_absences};
 pub(crate) use calendar::{read_until, write_ago, write_in};
-pub(crate) use colleagues::ROLLING_TITLE;
+pub(crate) use catch_up::write_catch_up;
 pub use connection_options::ConnectionOptions;
 pub(crate) use interrupted::{Continuation, Interrupted, TAKE_OUT_TEXT, is_absence_command};
 pub(crate) use journal_folder::{

@@ -14,7 +14,7 @@ use crate::lock::AbsenceBoard;
 use crate::plan::Plan;
 use crate::report::neutralise_text;
 use crate::run::RunEnvironment;
-use crate::run::{Author, Ending, Inspector, RunOptions, look_first};
+use crate::run::{Author, Ending, Inspector, Job, RunOptions, take_out_first};
 use crate::transport::{
     Clock, DryTransport, Io, Person, SshTransport, StepPath, Terminal, Transport, name_user,
 };
@@ -95,31 +95,30 @@ impl RealRun<'_> {
             // The name in the lock may say more after a space.
             let name = self.wishes.run.as_deref().and_then(|it| it.split(' ').next());
             if asks_guards(plan) {
-                read_absences(
-                    plan,
-                    self.transport,
-                    shared,
-                    (false, name.filter(|_| self.wishes.goes_on)),
-                )
-                .await;
+                read_absences(plan, self.transport, shared, false).await;
             }
             shared.is_degraded.set(self.wishes.degraded.is_some());
-            shared.author.get_or_init(|| Author {
+            let runbook = shared.runbook.get().map_or("", String::as_str);
+            let author = shared.author.get_or_init(|| Author {
                 run: name.unwrap_or("without a journal").to_owned(),
+                job: Job::of(plan, runbook),
                 owner: name_user(),
                 since: write_now(),
                 has_lock: self.lock.is_some(),
                 terminal: (!shared.is_silent).then(|| self.terminal.clone()),
             });
+            shared
+                .absences
+                .claim(author, &plan.inventory.without, self.wishes.goes_on);
             let own = shared.absence_command.get().map(|it| it.host().to_string());
             for it in shared.absences.borrow().out() {
-                if !shared.is_silent && !it.is_own && own.as_ref() != Some(&it.host) {
+                if !shared.is_silent && !it.is_own() && own.as_ref() != Some(&it.host) {
                     self.terminal
                         .tell(&neutralise_text(&format!("note: {} {}", it.host, it.describe())));
                 }
             }
             // A replay must leave the same hosts out, whatever has become of them.
-            for it in shared.absences.borrow().taken_out().filter(|_| own.is_none()) {
+            for it in shared.absences.borrow().held().filter(|_| own.is_none()) {
                 let place = StepPlace {
                     path: StepPath::read(TAKEN_OUT_NOTE),
                     ..StepPlace::of_node(it.node())
@@ -132,8 +131,8 @@ impl RealRun<'_> {
                 .lock
                 .map(|_| AbsenceBoard::new(self.transport, &plan.inventory));
             let work = async {
-                if !self.has_begun {
-                    Box::pin(look_first(plan, io, (options, shared))).await;
+                if self.has_begun {
+                    Box::pin(take_out_first(plan, io, options, shared)).await;
                 }
                 with_renewals(plan, io, (options, shared), walk(io, options, &mut recorder)).await
             };

@@ -8,7 +8,7 @@ use foldhash::quality::FixedState;
 
 use super::{Mask, Measured};
 use crate::check::Program;
-use crate::inventory::{Inventory, NodeName, NodeSet};
+use crate::inventory::{Inventory, NodeName, NodeSet, WITHOUT_NODES};
 use crate::value::{Row, Value};
 
 /// All that evaluation reads.
@@ -37,6 +37,17 @@ impl Groups {
     /// The nodes of a group now.
     pub fn of<'a>(&'a self, inventory: &'a Inventory, group: &str) -> Option<&'a NodeSet> {
         self.changed.get(group).or_else(|| inventory.group(group))
+    }
+
+    /// The nodes of `--without`.
+    pub(crate) fn without<'a>(&'a self, inventory: &'a Inventory) -> &'a NodeSet {
+        self.changed.get(WITHOUT_NODES).unwrap_or(&inventory.without)
+    }
+
+    /// A resume may add to these nodes, and replays the steps before it as they were.
+    pub(crate) fn set_without(&mut self, nodes: NodeSet) {
+        self.changed.insert(WITHOUT_NODES.to_owned(), nodes);
+        self.key.take();
     }
 
     /// Puts a node into a group.

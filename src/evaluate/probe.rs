@@ -266,7 +266,16 @@ impl Context<'_> {
         }
         let mut needed = Vec::new();
         let mut values = Vec::new();
+        let without = self.groups.without(self.inventory);
         for node in nodes.iter() {
+            // Its block could also ask the node from this machine, and wait for it.
+            if without.contains(node) {
+                values.push((
+                    node.clone(),
+                    Value::unknown(format!("--without leaves {node} out")),
+                ));
+                continue;
+            }
             match self.body(&on_node(frame, on, node), &on.body) {
                 Ok(value) => values.push((node.clone(), value)),
                 Err(Stop::Need(asks)) => needed.extend(asks),

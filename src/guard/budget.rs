@@ -52,6 +52,11 @@ impl Loss {
 }
 
 impl Budget {
+    /// A percentage of so many nodes: rounded down, but at least one.
+    pub(crate) fn share_of(percent: u32, members: usize) -> Budget {
+        Budget::Nodes((members as u32 * percent / 100).max(u32::from(percent > 0)))
+    }
+
     /// How many of `members` may be away, in the budget's own unit.
     ///
     /// # Source

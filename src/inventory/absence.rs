@@ -12,6 +12,8 @@ pub(crate) const OUT: &str = "out";
 pub(crate) const BACK: &str = "back";
 /// A run has paused in the middle of the host, and the work on it goes on by hand. Records, notices and JSON store this word.
 pub(crate) const PAUSED: &str = "parked";
+/// A run was told to do without the host, and has not touched it.
+pub(crate) const WITHOUT: &str = "without";
 /// The state of a record that cannot be read.
 pub(crate) const UNKNOWN: &str = "unknown";
 /// The address of a node that shares this machine with others. Their names mean something only in the current folder,
@@ -25,6 +27,27 @@ pub(crate) fn recorded_address<'n>(inventory: &Inventory, node: &'n Node) -> Opt
     }
     // Hosts behind one address differ only in their ports.
     node.address.as_deref().filter(|_| node.login.port.is_none())
+}
+
+/// A run that has changed other hosts while this one was out. Every account can read it, so it has no parameters.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub(crate) struct MissedRun {
+    pub run: String,
+    pub runbook: String,
+}
+
+/// What the current run has to do with a record that a run has written.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Standing {
+    /// Nobody has compared the two, as in `status`.
+    #[default]
+    Unclaimed,
+    /// The current run has the host out, and counts it by its tokens.
+    Own,
+    /// The current run returns the host once it has done it.
+    Returnable,
+    /// The host stays out, whatever the current run does there.
+    Held,
 }
 
 /// The record of one host.
@@ -52,12 +75,14 @@ pub(crate) struct Absence {
     /// The run that has written it; empty after `take-out`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub run: String,
-    /// The fingerprint of that run's steps and arguments.
+    /// The name of that run's job.
     #[serde(skip)]
     pub job: String,
-    /// Whether that is the current run, which counts the host by its tokens.
+    /// The oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub missed: Vec<MissedRun>,
     #[serde(skip)]
-    pub is_own: bool,
+    pub standing: Standing,
     /// What `put-back` needs, as JSON.
     #[serde(skip)]
     pub data: String,
@@ -74,6 +99,21 @@ impl Absence {
 
     pub fn is_of_run(&self) -> bool {
         !self.run.is_empty()
+    }
+
+    pub fn is_own(&self) -> bool {
+        self.standing == Standing::Own
+    }
+
+    /// Whether a person has it out, or may have.
+    pub fn is_deliberate(&self) -> bool {
+        !self.is_of_run() || (self.state == PAUSED && !self.is_own())
+    }
+
+    /// The ids of the runs that it has missed.
+    pub fn list_missed(&self) -> String {
+        let runs: Vec<&str> = self.missed.iter().map(|missed| missed.run.as_str()).collect();
+        runs.join(", ")
     }
 
     /// Continues a sentence that begins with the host.
@@ -105,6 +145,10 @@ impl Absence {
             (
                 is_leaving && !self.is_of_run(),
                 "; `take-out` has not finished".to_owned(),
+            ),
+            (
+                !self.missed.is_empty(),
+                format!("; it has missed {}", self.list_missed()),
             ),
             (
                 !self.cause.is_empty(),
@@ -151,19 +195,23 @@ impl Absences {
         self.records.iter().filter(|it| it.state != BACK)
     }
 
+    pub fn hosts(&self) -> NodeSet {
+        self.out().map(Absence::node).collect()
+    }
+
     pub fn of(&self, host: &NodeName) -> Option<&Absence> {
         self.out().find(|it| it.host == host.as_str())
     }
 
-    /// Those that are out on purpose, or may be, so that no other run returns them.
-    pub fn taken_out(&self) -> impl Iterator<Item = &Absence> {
+    /// Those that the current run does not return.
+    pub fn held(&self) -> impl Iterator<Item = &Absence> {
         self.out()
-            .filter(|it| !it.is_of_run() || (it.state == PAUSED && !it.is_own))
+            .filter(|record| record.is_deliberate() || record.standing == Standing::Held)
     }
 
     /// Those that other runs have left out.
     pub fn left_out(&self) -> impl Iterator<Item = &Absence> {
         self.out()
-            .filter(|it| it.is_of_run() && it.state != PAUSED && !it.is_own)
+            .filter(|record| !record.is_deliberate() && !record.is_own())
     }
 }

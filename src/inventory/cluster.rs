@@ -14,6 +14,9 @@ pub const ALL_NODES: &str = "all_nodes";
 /// The group of the nodes that `--limit` leaves out, unless the inventory uses this name itself.
 pub(crate) const OUTSIDE_LIMIT: &str = "outside_limit";
 
+/// The same for the nodes of `--without`.
+pub(crate) const WITHOUT_NODES: &str = "without_nodes";
+
 /// A cluster: its name, its system, its nodes and their groups.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Inventory {
@@ -38,6 +41,8 @@ pub struct Inventory {
     outside_limit: NodeSet,
     /// Those of them that it excludes by name.
     excluded: NodeSet,
+    /// The nodes of `--without`, which nothing may contact.
+    pub(crate) without: NodeSet,
     pub(super) nodes: Vec<Node>,
     pub(super) layers: Layers,
     /// The settings of `ansible.cfg` that may matter to a login, and are not used.
@@ -138,6 +143,7 @@ impl Inventory {
             installation: Installation::default(),
             outside_limit: NodeSet::default(),
             excluded: NodeSet::default(),
+            without: NodeSet::default(),
             layers: Layers::of_nodes(&nodes),
             ignored_settings: Vec::new(),
             secret_marks: Marks::default(),
@@ -154,6 +160,9 @@ impl Inventory {
         self.groups.get(name).or_else(|| {
             if name == OUTSIDE_LIMIT && !self.index.contains_key(name) {
                 return Some(&self.outside_limit);
+            }
+            if name == WITHOUT_NODES && !self.index.contains_key(name) {
+                return Some(&self.without);
             }
             let (source, group) = name.split_once(':')?;
             let is_default = self.default_source.as_deref() == Some(source);

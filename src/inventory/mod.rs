@@ -22,9 +22,10 @@ mod wildcard;
 mod written;
 
 pub(crate) use absence::{
-    Absence, AbsenceCommand, Absences, BACK, LEAVING, OUT, PAUSED, STAND_IN, UNKNOWN, recorded_address,
+    Absence, AbsenceCommand, Absences, BACK, LEAVING, MissedRun, OUT, PAUSED, STAND_IN, Standing, UNKNOWN,
+    WITHOUT, recorded_address,
 };
-pub(crate) use cluster::{ALL_NODES, OUTSIDE_LIMIT};
+pub(crate) use cluster::{ALL_NODES, OUTSIDE_LIMIT, WITHOUT_NODES};
 pub use cluster::{Inventory, SshSettings};
 pub(crate) use declared::{DeclaredService, HOST_MARK, read_declared_command};
 pub use describe::write_inventory;

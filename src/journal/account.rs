@@ -1,5 +1,5 @@
 use super::local_files::is_current_revision;
-use super::{Entry, EventKind, OpenAct, Opening, RunFailureKind, RunHistory};
+use super::{Entry, EventKind, LeftChanges, OpenAct, Opening, RunFailureKind, RunHistory};
 
 /// The exit code of a run that a person will go on with later.
 const PAUSED: u8 = 9;
@@ -103,9 +103,21 @@ impl Account {
         }
     }
 
-    /// Whether `quorate resume` can go on with it.
+    /// Whether there is work for `quorate resume` to finish.
     pub(crate) fn is_resumable(&self) -> bool {
-        self.is_unfinished() && self.is_current_revision()
+        self.is_unfinished() && self.is_current_revision() && !self.has_left_nothing()
+    }
+
+    /// Whether it has ended with every host as it was, so that a new run does as well as a resume. A pause is no end.
+    pub(crate) fn has_left_nothing(&self) -> bool {
+        let mut changes = LeftChanges::default();
+        for (_, entry) in &self.entries {
+            if let Entry::Happened(record) = entry {
+                changes.take(&record.what);
+            }
+        }
+        let has_ended = matches!(self.state, RunState::Ended { exit_code, .. } if exit_code != PAUSED);
+        has_ended && !changes.are_left()
     }
 
     /// Whether this version of quorate can replay it.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use foldhash::{HashMap, HashSet};
 
+use super::GOES_FIRST;
 use super::attempts::Attempts;
 use super::away::{AwayMembers, Member};
 use super::row::Row;
@@ -35,12 +36,25 @@ pub(crate) struct Aftermath {
     pub left_out: HashMap<NodeName, HashSet<StepPath>>,
     /// The hosts that were taken out during each attempt, after its first place in the journal.
     pub taken_out: Vec<(usize, NodeSet)>,
+    /// The hosts that were out and went first, each with the path of its note.
+    pub first_hosts: Vec<(StepPath, NodeName)>,
+    /// The hosts that resumes have added to `--without`, each with the place of its resume.
+    pub without: Vec<(usize, NodeName)>,
 }
 
 impl Aftermath {
     pub(super) fn take(&mut self, order: usize, record: &Record) {
         self.attempts.take(order, &record.what);
         self.away.take(&record.what);
+        if let EventKind::Note { place, .. } = &record.what
+            && place.path.parts().next_back() == Some(GOES_FIRST)
+            && let Some(node) = &place.node
+        {
+            let first = (place.path.clone(), node.clone());
+            if !self.first_hosts.contains(&first) {
+                self.first_hosts.push(first);
+            }
+        }
         match (&record.what, &record.debt) {
             (EventKind::Branch { place, .. }, Some(debt))
                 if matches!(debt.kind, DebtKind::Stopped | DebtKind::MaybeStopped) =>

@@ -86,6 +86,12 @@ pub struct Opening {
     pub limit: Option<String>,
     /// `--override`, each as it was given.
     pub overrides: Vec<String>,
+    /// `--without`: each node with its reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub without: Vec<(String, String)>,
+    /// The subcommand that has written the runbook, such as `on`, with the options that its parameters lack.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub subcommand: Vec<String>,
     /// `--fanout`; 0: as usual.
     pub fan_out: usize,
     /// `--timeout`.
@@ -147,6 +153,9 @@ pub struct Resumption {
     pub texts: Option<Vec<(String, String)>>,
     /// The inventory, where it had changed.
     pub inventory: Option<String>,
+    /// The nodes that `--without` has added, each with its reason.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without: Vec<(String, String)>,
 }
 
 /// An act is about to leave.

@@ -68,6 +68,14 @@ pub enum RunFailureKind {
     Unknown,
 }
 
+impl<S> RunFailure<S> {
+    /// Adds a line to its help.
+    pub(crate) fn add_help(&mut self, line: String) {
+        let lines: Vec<String> = self.help.take().into_iter().chain([line]).collect();
+        self.help = Some(lines.join("\n"));
+    }
+}
+
 impl RunFailureKind {
     const ALL: [RunFailureKind; 8] = [
         RunFailureKind::Paused,

@@ -24,6 +24,7 @@ mod journal_store;
 mod journaling_recorder;
 mod kept_file;
 mod later;
+mod left_changes;
 mod local_files;
 mod lost_output;
 mod manner;
@@ -67,6 +68,7 @@ pub(crate) use heading::RunHeading;
 pub(crate) use journal_store::{JournalStore, MemoryPages};
 pub(crate) use journaling_recorder::JournalingRecorder;
 pub(crate) use kept_file::{before_cut, output_folder_of};
+pub(crate) use left_changes::LeftChanges;
 pub use local_files::revision_entry;
 pub(crate) use local_files::{LocalFile, WorkingFolder};
 pub(crate) use manner::CaughtBy;
@@ -78,7 +80,9 @@ pub use record::Record;
 pub use recorder::Recorder;
 pub(crate) use replay::{Progress, Replay};
 pub(crate) use replaying_io::{ReplayOutcome, ReplayingIo, Retraced, SharedReplies, StillUnknown, Watch};
-pub(crate) use row::{BEFORE_THE_WORK, BLOCK_ENDED, HOST_STATE, RETRY, SKIP, TAKEN_OUT_NOTE, WHAT_NOW};
+pub(crate) use row::{
+    BEFORE_THE_WORK, BLOCK_ENDED, GOES_FIRST, HOST_STATE, RETRY, SKIP, STAYS_OUT, TAKEN_OUT_NOTE, WHAT_NOW,
+};
 pub(crate) use run_history::RunHistory;
 pub use store::{Journal, RunJournal};
 pub(crate) use store::{is_shared, share_file};

@@ -160,14 +160,34 @@ impl Replay {
 
     /// The hosts that were taken out when the run got the next answer of its journal; `None` if there is no further one.
     pub fn taken_out(&self) -> Option<NodeSet> {
-        let (rows, attempts) = (self.past.rows(), &self.past.aftermath.taken_out);
-        let later = &rows[rows.partition_point(|it| it.order < self.given.get().0)..];
-        let next = later
+        let next = self.next_answer()?;
+        let attempts = &self.past.aftermath.taken_out;
+        let attempt = attempts.iter().rfind(|(order, _)| *order < next);
+        Some(attempt.map(|(_, hosts)| hosts.clone()).unwrap_or_default())
+    }
+
+    /// The hosts that `--without` did not yet leave out at that time.
+    pub fn without_later(&self) -> NodeSet {
+        let Some(next) = self.next_answer() else {
+            return NodeSet::default();
+        };
+        let later = self
+            .past
+            .aftermath
+            .without
             .iter()
-            .find(|it| it.is_answer())
-            .filter(|_| !self.is_live())?;
-        let attempt = attempts.iter().rfind(|(order, _)| *order < next.order);
-        Some(attempt.map(|it| it.1.clone()).unwrap_or_default())
+            .filter(|(order, _)| *order > next);
+        later.map(|(_, node)| node.clone()).collect()
+    }
+
+    /// The place of the next answer in the journal.
+    fn next_answer(&self) -> Option<usize> {
+        if self.is_live() {
+            return None;
+        }
+        let rows = self.past.rows();
+        let later = &rows[rows.partition_point(|row| row.order < self.given.get().0)..];
+        later.iter().find(|row| row.is_answer()).map(|row| row.order)
     }
 
     /// Whether all known answers were given.

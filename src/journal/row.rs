@@ -22,6 +22,12 @@ pub(crate) const BEFORE_THE_WORK: &str = "before the work";
 /// The last part of the path of the note that says which state a failed host has. It is a part of the journal's format.
 pub(crate) const HOST_STATE: &str = "its state";
 
+/// The same for the notes that name the hosts which an `on` takes before their turn.
+pub(crate) const GOES_FIRST: &str = "goes first";
+
+/// The same for the notes at the end of a run that name the hosts which it has not returned to service.
+pub(crate) const STAYS_OUT: &str = "stays out";
+
 /// The same for the notes that name the hosts which are taken out when an attempt begins.
 pub(crate) const TAKEN_OUT_NOTE: &str = "taken out";
 

@@ -123,7 +123,10 @@ impl RunHistory {
         self.is_pruned = false;
         match entry {
             Entry::Opened(_) | Entry::HandedOver(_) => {}
-            Entry::Resumed(_) => {
+            Entry::Resumed(resumption) => {
+                let without = resumption.without.iter();
+                let without = without.map(|(node, _)| (order, NodeName::from(node.as_str())));
+                self.aftermath.without.extend(without);
                 self.forget_what_nothing_followed();
                 self.exit_code = None;
                 self.is_resumed = true;

@@ -12,7 +12,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::held::seat_limit;
 use super::holder::plain;
 use crate::inventory::{
-    Absence, Absences, Inventory, NodeName, NodeSet, STAND_IN, UNKNOWN, recorded_address,
+    Absence, Absences, Inventory, MissedRun, NodeName, NodeSet, STAND_IN, UNKNOWN, recorded_address,
 };
 use crate::library::{LIST_ABSENCES, LOCK_MARK, absence_prefix, file_name};
 use crate::transport::{Outcome, Purpose, Request, Transport};
@@ -33,6 +33,9 @@ while IFS= read -r files; do
 case $files in *@) set -- "$files"* ;; *) set -- "$files" ;; esac
 for record; do [ -f "$record" ] && grep -qsx "$kept" "$record" || rm -f -- "$record" || exit; done
 done"#;
+
+/// The name of the line that a record has for each run that its host has missed.
+const MISSED: &str = "missed";
 
 pub(crate) struct AbsenceBoard<'a> {
     transport: &'a dyn Transport,
@@ -65,7 +68,17 @@ fn write_record(record: &Absence) -> String {
         named.clone_into(&mut copy.host);
     }
     let lines = fields(&mut copy).map(|(name, value)| format!("{name}: {}\n", plain(value)));
-    format!("{}data\n{}\n", lines.concat(), record.data)
+    let missed: String = record
+        .missed
+        .iter()
+        .map(|missed| {
+            format!(
+                "{MISSED}: {}\n",
+                plain(&format!("{} {}", missed.run, missed.runbook))
+            )
+        })
+        .collect();
+    format!("{}{missed}data\n{}\n", lines.concat(), record.data)
 }
 
 fn host_of(file: &str) -> Option<&str> {
@@ -94,6 +107,12 @@ fn read_record(node: &NodeName, file: &str, lines: &[&str]) -> Absence {
     for (name, value) in lines.iter().filter_map(|line| line.split_once(": ")) {
         if let Some((_, field)) = fields(&mut record).into_iter().find(|(known, _)| *known == name) {
             *field = plain(value);
+        }
+        if let (MISSED, Some((run, runbook))) = (name, value.split_once(' ')) {
+            record.missed.push(MissedRun {
+                run: plain(run),
+                runbook: plain(runbook),
+            });
         }
     }
     let has_head = !record.host.is_empty() && !record.state.is_empty() && record.serial() > 0;
@@ -279,6 +298,10 @@ mod tests {
             serial: "1".to_owned(),
             state: "out".to_owned(),
             reason: "a disk\nstate: back\nfile: x".to_owned(),
+            missed: vec![MissedRun {
+                run: "20270108-175254-ship-it-0a1b".to_owned(),
+                runbook: "ship it".to_owned(),
+            }],
             data: r#"{"file: ": "state: back"}"#.to_owned(),
             ..Absence::default()
         }

@@ -182,6 +182,11 @@ impl Plan {
         Arc::make_mut(&mut self.inventory).set_limit(inside, excluded);
     }
 
+    /// Adds to the nodes of `--without`.
+    pub(crate) fn do_without(&mut self, nodes: &NodeSet) {
+        Arc::make_mut(&mut self.inventory).without.insert_all(nodes);
+    }
+
     /// The plan under a limit that was given only as an option of the run.
     pub(crate) fn under_limit(&self, inside: Option<&NodeSet>) -> Cow<'_, Plan> {
         let mut plan = Cow::Borrowed(self);

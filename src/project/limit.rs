@@ -2,6 +2,7 @@ use super::ProjectError;
 use crate::diagnostic::nearest;
 use crate::inventory::{Inventory, NodeName, NodeSet};
 use crate::messages;
+use crate::run::Without;
 use crate::transport::Terminal;
 
 /// Reads a set of nodes that somebody names: nodes and groups, with or without `@`.
@@ -23,6 +24,47 @@ pub fn read_limit(text: &str, inventory: &Inventory) -> Result<NodeSet, ProjectE
         return Err(ProjectError::Given(format!("`{text}`: this set is empty")));
     }
     Ok(read.nodes)
+}
+
+/// Reads each `--without NODES=WHY`. Of two reasons for a node, the first stays.
+pub(crate) fn read_without(written: &[String], inventory: &Inventory) -> Result<Vec<Without>, ProjectError> {
+    let mut all: Vec<Without> = Vec::new();
+    for text in written {
+        let (nodes, why) = text.split_once('=').unwrap_or((text, ""));
+        if why.trim().is_empty() {
+            return Err(ProjectError::Given(format!(
+                "--without {nodes}: give a reason, as in --without {nodes}=\"a dead disk\""
+            )));
+        }
+        for node in &read_limit(nodes, inventory)? {
+            if all.iter().all(|known| known.node != *node) {
+                all.push(Without {
+                    node: node.clone(),
+                    why: why.trim().to_owned(),
+                });
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// What remains of a limit without these nodes.
+pub(crate) fn limit_without(
+    limit: Option<NodeSet>,
+    without: &NodeSet,
+    inventory: &Inventory,
+) -> Result<Option<NodeSet>, ProjectError> {
+    if without.is_empty() {
+        return Ok(limit);
+    }
+    let all = || inventory.nodes().map(|node| node.name.clone()).collect();
+    let remaining = limit.unwrap_or_else(all).difference(without);
+    if remaining.is_empty() {
+        return Err(ProjectError::Given(format!(
+            "--without {without} leaves no host to work on"
+        )));
+    }
+    Ok(Some(remaining))
 }
 
 /// The limit of an earlier run without the nodes that have left the inventory since, unless none would remain.

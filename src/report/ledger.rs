@@ -8,7 +8,8 @@ use super::owing::{OwedLedger, Owing, StoppedLedger};
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
-    CaughtBy, Event, EventKind, FanOut, HOST_STATE, NOBODY, RunFailure, RunFailureKind, StepPlace, StepResult,
+    CaughtBy, Event, EventKind, FanOut, HOST_STATE, NOBODY, RunFailure, RunFailureKind, STAYS_OUT, StepPlace,
+    StepResult,
 };
 use crate::plan::StepId;
 
@@ -162,6 +163,8 @@ pub struct Ledger {
     pub owed: Vec<OwedLedger>,
     /// For each host whose block has failed after a change: whether that was rolled back, and whether it serves.
     pub host_states: BTreeMap<NodeName, String>,
+    /// Why the run has not returned these hosts to service.
+    pub stays_out: BTreeMap<NodeName, String>,
     /// Whether each host that is done has changed, if the runbook tells.
     pub changed: BTreeMap<NodeName, bool>,
     /// What went wrong worst.
@@ -429,6 +432,10 @@ impl Ledger {
             EventKind::Note { place, text } if place.path.parts().next_back() == Some(HOST_STATE) => {
                 self.host_states
                     .extend(place.node.clone().map(|it| (it, text.clone())));
+            }
+            EventKind::Note { place, text } if place.path.as_str() == STAYS_OUT => {
+                self.stays_out
+                    .extend(place.node.clone().map(|node| (node, text.clone())));
             }
             EventKind::Answered { answer, .. } => self.is_unanswered = answer == NOBODY,
             EventKind::Caught { by, failure, .. } => self.caught.push((by.clone(), failure.clone())),

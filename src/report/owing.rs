@@ -1,5 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::check::conventions::ON_LEAVE_POOLS;
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Debt, DebtKind, EventKind, OwedCommand, RunFailure, StepPlace, StepResult};
@@ -32,6 +33,8 @@ pub struct OwedLedger {
     pub is_begun: bool,
     /// What does it by hand, in order.
     pub commands: Vec<OwedCommand>,
+    /// Whether it returns a host to its pools. That is left to `put-back`, which checks the host first.
+    pub is_return: bool,
 }
 
 impl OwedLedger {
@@ -191,6 +194,7 @@ impl Owing {
                     failure: None,
                     is_begun: true,
                     commands: Vec::new(),
+                    is_return: false,
                 });
             }
             EventKind::StepEnded {
@@ -267,18 +271,32 @@ impl Owing {
     pub fn owed(&self) -> Vec<OwedLedger> {
         let mut all: Vec<OwedLedger> = self.failed.clone();
         let mut known: BTreeMap<Shape, usize> = BTreeMap::new();
+        let mut returned = Vec::new();
         for open in self.in_order().into_iter().rev() {
             if !matches!(open.debt.kind, DebtKind::Undo | DebtKind::Finally) {
                 continue;
             }
-            let owed = OwedLedger {
+            let is_return = open
+                .place
+                .path
+                .parts()
+                .any(|part| part.starts_with(ON_LEAVE_POOLS));
+            let mut owed = OwedLedger {
                 what: open.debt.kind.word().to_owned(),
                 span: open.place.span,
                 nodes: open.place.node.iter().cloned().collect(),
                 failure: open.failure.clone(),
                 is_begun: open.is_begun,
                 commands: open.debt.commands.clone(),
+                is_return,
             };
+            if is_return {
+                if returned.contains(&owed.nodes) {
+                    continue;
+                }
+                returned.push(owed.nodes.clone());
+                owed.commands.clear();
+            }
             let shape = owed.shape();
             match known.get(&shape) {
                 Some(index) => owed

@@ -250,7 +250,11 @@ fn describe_failures(
         ));
     }
     for owed in &ledger.owed {
-        let place = describe_place(owed.span, sources);
+        let place = if owed.is_return {
+            String::new()
+        } else {
+            describe_place(owed.span, sources)
+        };
         lines.push(entry(paint.bad("to do"), 5, &describe_owed(owed), &place, paint));
         let commands = owed.commands.iter();
         lines.extend(commands.map(|command| entry(String::new(), 0, &command.describe(), "", paint)));
@@ -259,6 +263,10 @@ fn describe_failures(
 
 /// An `undo` or `finally` that is owed: where, and why.
 pub(super) fn describe_owed(owed: &OwedLedger) -> String {
+    if let Some(first) = owed.nodes.first().filter(|_| owed.is_return) {
+        let nodes = &owed.nodes;
+        return format!("{nodes} may be out of its pools; once it is well: quorate put-back {first}");
+    }
     format!(
         "complete the `{}` block{} by hand; {}",
         owed.what,
@@ -282,6 +290,9 @@ pub(super) fn describe_stopped(stopped: &StoppedLedger) -> String {
 
 /// What is not as it was: outages, services left stopped, members that are away.
 fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
+    for text in ledger.stays_out.values() {
+        lines.push(entry(paint.notable("out"), 3, text, "", paint));
+    }
     for outage in &ledger.outages {
         let text = match outage.lasted {
             Some(length) => format!("\"{}\" (lasted {})", outage.why, write_length(length)),
@@ -319,6 +330,10 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
     for (service, nodes) in &ledger.still_away {
         let is_left =
             |(known, left, _): &(String, NodeSet, String)| known == service && nodes.is_within(left);
+        let nodes = &nodes.difference(&ledger.stays_out.keys().cloned().collect());
+        if nodes.is_empty() {
+            continue;
+        }
         if service == POOL_MEMBER || service.ends_with("-pool") {
             let text =
                 format!("{nodes}: takes no traffic; once the host is well, `quorate resume` puts it back");

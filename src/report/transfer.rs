@@ -11,7 +11,7 @@ use super::wording::{describe_event, is_decision};
 use super::{Detail, LiveView, ReportStyle};
 use crate::inventory::{NodeName, NodeSet, forget_node, name_node};
 use crate::journal::{
-    CaughtBy, Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace, StepResult,
+    CaughtBy, Event, EventKind, Recorder, RunFailure, RunFailureKind, STAYS_OUT, StepPlace, StepResult,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -249,6 +249,9 @@ impl<W: Write> Recorder for TransferReport<W> {
             }
             EventKind::NodeEnded { node, result, .. } => {
                 self.hosts.entry(node.clone()).or_default().end(result)
+            }
+            EventKind::Note { place, text } if place.path.as_str() == STAYS_OUT => {
+                self.print(&neutralise_text(&format!("{text}\n")));
             }
             EventKind::Note { place, text } => {
                 if let Some(host) = self.host(place) {

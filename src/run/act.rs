@@ -331,6 +331,9 @@ impl Executor<'_> {
         if let Some(service) = self.plan.declared_service_at(context.span)
             && act.purpose == Purpose::Act
             && matches!(act.settles, CompletionCheck::Nobody)
+            && context
+                .node()
+                .is_none_or(|node| !self.plan.inventory.without.contains(node))
         {
             return Box::pin(self.ask_balancer_again(context, act, service.start_limit(), outcome)).await;
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
-use super::absence::AbsenceStore;
+use super::absence::{AbsenceStore, Job};
 use super::callers::Callers;
 use crate::inventory::{AbsenceCommand, NodeName, NodeSet};
 use crate::journal::Pausing;
@@ -16,6 +16,7 @@ use crate::transport::{Simulation, Terminal};
 /// Who writes the records of a run.
 pub(crate) struct Author {
     pub run: String,
+    pub job: Job,
     pub owner: String,
     pub since: String,
     /// Without the lock, a run only reads records.
@@ -24,8 +25,19 @@ pub(crate) struct Author {
     pub terminal: Option<Terminal>,
 }
 
+/// Writes the command that repeats a run on one host, if this machine has its journal.
+pub(crate) type CatchUp = Box<dyn Fn(&str, &NodeName) -> Option<String>>;
+
 #[derive(Default)]
 pub(crate) struct RunEnvironment {
+    /// The runbook's name, or else that of its file.
+    pub runbook: OnceCell<String>,
+    /// Set for `put-back`.
+    pub catch_up: Option<CatchUp>,
+    /// Whether this attempt has recorded the hosts of `--without`.
+    pub has_left_without: Cell<bool>,
+    /// The hosts without which a run that has failed could go on.
+    pub dispensable: RefCell<NodeSet>,
     pub pausing: RefCell<Pausing>,
     /// Whether the run has paused between two hosts.
     pub has_paused: Cell<bool>,

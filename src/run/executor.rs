@@ -1,4 +1,4 @@
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
@@ -66,6 +66,8 @@ pub(super) struct Executor<'w> {
     pub reading: Reading,
     pub absence: AbsenceState,
     pub out: OutState,
+    /// Of the steps and arguments, for the notes on hosts.
+    pub(super) fingerprint: OnceCell<String>,
     /// Steps that need not be gone over.
     pub cursor: Option<CacheCursor<'w>>,
     /// Whether this is a whole runbook and not a line of a session: what it has stopped must run at its end.
@@ -108,6 +110,7 @@ impl<'w> Executor<'w> {
             reading: Reading::default(),
             absence: AbsenceState::default(),
             out: OutState::default(),
+            fingerprint: OnceCell::new(),
             cursor: None,
             is_runbook: false,
             counts_changes: plan
@@ -149,6 +152,7 @@ impl Executor<'_> {
             context.path = StepPath::default();
             Box::pin(self.gate().host_watch().compare_last(&context)).await?;
             Box::pin(self.gate().watch().look_last(&context)).await?;
+            Box::pin(self.gate().watch().check_all_members(&context)).await?;
             Box::pin(self.left_hosts().check_last(&context)).await?;
             if self.is_runbook {
                 let state = self.state.borrow();

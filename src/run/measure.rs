@@ -127,8 +127,13 @@ impl Executor<'_> {
     fn round(&self, context: &ExecutionContext, replies: Vec<(Ask, Reply)>) -> Round {
         let absent = self.gate().absent().masks(context);
         let state = self.state.borrow();
+        let mut groups = state.groups.clone();
+        let without = self.gate().absent().without();
+        if without != self.plan.inventory.without {
+            Rc::make_mut(&mut groups).set_without(without);
+        }
         Round {
-            groups: state.groups.clone(),
+            groups,
             masks: [state.gate.tokens().masks(&context.bodies), absent].concat(),
             replies,
         }
@@ -289,7 +294,7 @@ impl Executor<'_> {
         }
         // It may still answer, but nothing must rely on it; and once it is off, each probe would wait in vain.
         if let Some(node) = ask.node.as_ref().filter(|it| context.node() != Some(it))
-            && self.gate().absent().hosts().contains(node)
+            && self.gate().absent().is_hidden(node)
         {
             return Reply::Silent(crate::messages::taken_out(node));
         }

@@ -62,7 +62,7 @@ mod verb;
 mod wait;
 mod way_back;
 
-pub(crate) use absence::look_first;
+pub(crate) use absence::{COPY_TITLE, Job, MISSED, ON_NODES_TITLE, ROLLING_TITLE, take_out_first};
 pub use cluster_status::survey;
 pub(crate) use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status_in};
 pub(crate) use environment::{Author, RunEnvironment};
@@ -73,8 +73,8 @@ pub(crate) use gate::inhibitors::INHIBITED;
 pub(crate) use gate::overrides::TAKEN_OUT;
 pub(crate) use gate::overrides::{Overrides, budget_name};
 pub(crate) use inspector::{Inspector, MemberLog, SystemStatus};
-pub(crate) use options::Override;
 pub use options::{Ending, RunOptions};
+pub(crate) use options::{Override, Without};
 pub(crate) use own_machine::{OWN_MACHINE, describe_own_machine, find_nodes_taken_down};
 pub(crate) use resume::journaled::run_journaled_in;
 pub use resume::journaled::{JournalOptions, RunOutcome, run_journaled};

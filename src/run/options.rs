@@ -17,6 +17,8 @@ pub struct RunOptions {
     pub fan_out: usize,
     /// Guards, findings and budgets that are overridden, each with a reason.
     pub overrides: Vec<Override>,
+    /// The reasons of `--without`. The plan's inventory has its nodes.
+    pub without: Vec<Without>,
     /// Each act is asked for first (`--step`).
     pub step: bool,
     /// How long an act may take that does not say itself (`--timeout`); otherwise 5 minutes.
@@ -62,6 +64,22 @@ pub struct Override {
     pub node: Option<NodeName>,
     /// The typed reason.
     pub why: String,
+}
+
+/// `--without NODE="why"`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Without {
+    /// The node that the run does not contact.
+    pub node: NodeName,
+    /// The typed reason.
+    pub why: String,
+}
+
+impl Without {
+    /// As the journal keeps it.
+    pub(crate) fn stored(&self) -> (String, String) {
+        (self.node.to_string(), self.why.clone())
+    }
 }
 
 /// How a run ended.

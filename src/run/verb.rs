@@ -38,7 +38,7 @@ impl Executor<'_> {
         if outer.any(|(node, verbs)| context.node() == Some(node) && verbs.contains(&verb.span)) {
             return Ok(Value::text(""));
         }
-        // Only `put-back` returns a host that `take-out` has taken out.
+        // The end of such a verb would return a host that stays out.
         let is_absent = |node| self.gate().absent().hosts().contains(node);
         if is_called_by_name(&verb.name) && context.node().is_some_and(is_absent) {
             return Ok(Value::text(""));

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use super::{
-    BY_HAND, CHANGED, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, READY_TO_LEAVE,
-    WATCH, WORKS,
+    BY_HAND, CHANGED, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, PASSES_CHECKS,
+    READY_TO_LEAVE, WATCH, WORKS,
 };
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
+use crate::guard::Budget;
+use crate::inventory::NodeName;
 use crate::syntax::{Arguments, Expression, GuardCall, Test, Variable, find_all};
 use crate::value::Type;
 
@@ -119,6 +121,33 @@ impl Program {
     pub(crate) fn is_pool_membership(&self, service: &ServiceDefinition) -> bool {
         self.leaving_verb(&service.module, ON_LEAVE_POOLS).is_some()
             && self.settings.unit(&service.module, &service.name).is_none()
+    }
+
+    /// Whether a service only shares a load among its hosts, so that `--without` takes a host out of its budget.
+    pub(crate) fn shares_load(&self, service: &ServiceDefinition) -> bool {
+        let counts_hosts = matches!(
+            service.budget,
+            Some(Spanned {
+                node: Budget::Nodes(_),
+                ..
+            })
+        );
+        counts_hosts && (self.is_declared(&service.module) || self.is_pool_membership(service))
+    }
+
+    /// The guard by which a member of a pool passes the health checks of its balancers.
+    pub(crate) fn pool_test(&self, service: &ServiceDefinition, node: &NodeName) -> Option<Spanned<Test>> {
+        self.guard(&service.module, PASSES_CHECKS)
+            .filter(|guard| guard.module == service.module && self.is_pool_membership(service))?;
+        let host = Spanned::new(Expression::Word(node.to_string()), service.span);
+        let call = GuardCall {
+            name: Spanned::new(PASSES_CHECKS.to_owned(), service.span),
+            arguments: Arguments {
+                positional: vec![host],
+                ..Arguments::default()
+            },
+        };
+        Some(Spanned::new(Test::Guard(call), service.span))
     }
 
     /// Whether a module stands for a service that the inventory declares.

@@ -37,6 +37,8 @@ pub(crate) const ON_LEAVE_ALERTS: &str = "on-leave-alerts";
 pub(crate) const ON_LEAVE_POOLS: &str = "on-leave-pools";
 /// The service that stands for a host's place in its pools.
 pub(crate) const POOL_MEMBER: &str = "pool-member";
+/// A guard of a pool's module, with a host: it passes the health checks there, unless somebody has drained it.
+const PASSES_CHECKS: &str = "passes-checks";
 /// With the name of a service: a verb that runs after the guards of that service.
 pub(crate) const ON_LEAVE: &str = "on-leave-";
 /// The same before its guards, which may refuse a leader.

@@ -23,6 +23,9 @@ pub(in crate::cli) struct HostFlags {
     /// Answer yes to every `confirm` step of a module.
     #[arg(long)]
     pub yes: bool,
+    /// Answer a question in advance: missed=yes puts a host back that has missed a run.
+    #[arg(long, value_name = "NAME=yes|no")]
+    pub answer: Vec<String>,
     /// Check the guards against the cluster's current state, but change nothing.
     #[arg(long)]
     pub dry_run: bool,

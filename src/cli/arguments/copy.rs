@@ -19,6 +19,9 @@ pub(in crate::cli) struct CopyFlags {
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
+    /// Do all other hosts, without contacting this one. It is drained, and recorded as out.
+    #[arg(long, value_name = "HOST=WHY")]
+    pub without: Vec<String>,
     /// Show what would change, with diffs, and change nothing.
     #[arg(long)]
     pub dry_run: bool,

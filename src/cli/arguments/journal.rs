@@ -24,6 +24,9 @@ pub(in crate::cli) struct ResumeFlags {
     /// Skip these hosts for the rest of the run; guards still take into account any of them that are down. This option can be repeated.
     #[arg(long, value_name = "HOSTS", conflicts_with = "mark")]
     pub skip: Vec<String>,
+    /// Do all other hosts, without contacting this one. It is drained, and recorded as out.
+    #[arg(long, value_name = "HOST=WHY", conflicts_with = "mark")]
+    pub without: Vec<String>,
     /// Show what would be checked, skipped and run. Evaluates guards and facts, but changes nothing.
     #[arg(long, conflicts_with_all = ["mark", "from"])]
     pub dry_run: bool,

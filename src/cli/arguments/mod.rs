@@ -246,6 +246,12 @@ pub(super) struct RunFlags {
     /// Work on at most this many nodes at once.
     #[arg(short, long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
     pub fanout: Option<u16>,
+    /// Do all other hosts, without contacting this one. It is drained, and recorded as out.
+    #[arg(long, value_name = "HOST=WHY")]
+    pub without: Vec<String>,
+    /// Set by a subcommand that writes its own runbook: its name, and the options that the parameters lack.
+    #[arg(skip)]
+    pub subcommand: Vec<String>,
     /// Ask before each change.
     #[arg(long)]
     pub step: bool,

@@ -5,6 +5,7 @@ use clap::{ArgGroup, Args, Command};
 
 use super::RunFlags;
 use super::shared::{ClusterFlags, Format, LockFlags, OutputFlags, SshFlags, WindowFlags, read_timeout};
+use crate::value::write_duration;
 
 #[derive(Debug, Default, Args)]
 #[command(group(ArgGroup::new("change").multiple(true)))]
@@ -38,6 +39,9 @@ pub(in crate::cli) struct OnFlags {
     /// Continue although this guard refuses. The reason is recorded.
     #[arg(long = "override", value_name = "NAME[@NODE]=WHY", requires = "change")]
     pub overrides: Vec<String>,
+    /// Do all other hosts, without contacting this one. It is drained, and recorded as out.
+    #[arg(long, value_name = "HOST=WHY")]
+    pub without: Vec<String>,
     /// Show what would run on which nodes, without running it.
     #[arg(long)]
     pub dry_run: bool,
@@ -117,6 +121,25 @@ impl OnFlags {
             }
         });
         misplaced.map(|(_, word)| word.as_str())
+    }
+
+    /// The options that another call needs to do the same on other nodes.
+    pub fn subcommand(&self) -> Vec<String> {
+        let switches = [
+            ("--act", self.act),
+            ("--rolling", self.rolling),
+            ("--locally", self.locally),
+            ("--as-root", self.as_root),
+        ];
+        let switches = switches.into_iter().filter(|(_, is_set)| *is_set);
+        let mut words = vec!["on".to_owned()];
+        words.extend(switches.map(|(name, _)| name.to_owned()));
+        words.extend(self.works.iter().map(|works| format!("--works={works}")));
+        words.extend(
+            self.timeout
+                .map(|limit| format!("--timeout={}", write_duration(limit))),
+        );
+        words
     }
 
     pub fn acts(&self) -> bool {

@@ -356,7 +356,7 @@ async fn look(
         person: &nobody,
     };
     let (options, environment) = (RunOptions::default(), RunEnvironment::default());
-    crate::driver::read_absences(plan, transport, &environment, (true, None)).await;
+    crate::driver::read_absences(plan, transport, &environment, true).await;
     status_in(plan, io, (&options, &environment), session_state, watched).await
 }
 

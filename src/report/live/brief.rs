@@ -8,7 +8,8 @@ use super::LiveReport;
 use crate::diagnostic::SourceMap;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
-    Event, EventKind, HOST_STATE, NO_STEP, ORDER_OF_HOSTS, QUIET_WAIT, StepPlace, StepResult, WHAT_NOW,
+    Event, EventKind, HOST_STATE, NO_STEP, ORDER_OF_HOSTS, QUIET_WAIT, STAYS_OUT, StepPlace, StepResult,
+    WHAT_NOW,
 };
 use crate::plan::StepId;
 use crate::report::gather::{Mark, ReportLine};
@@ -127,7 +128,9 @@ impl<'a, W: Write> LiveReport<'a, W> {
         match what {
             EventKind::Caught { .. } => brief.has_failed = false,
             // The summary has it.
-            EventKind::Note { place, .. } if place.path.parts().next_back() == Some(HOST_STATE) => {
+            EventKind::Note { place, .. }
+                if matches!(place.path.parts().next_back(), Some(HOST_STATE | STAYS_OUT)) =>
+            {
                 return true;
             }
             // The person has just read the failure, and typed the answer.

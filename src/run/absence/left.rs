@@ -1,17 +1,17 @@
-//! Hosts that another run has left out. One that is well again is put back. Until then, only such a host may go down: the
-//! next one would probably break in the same way.
+//! Hosts that another run has left out. The same job does such a host first, and then puts it back if it is well. Until
+//! then, the job that has broken it changes no other host: the next one would probably break in the same way.
 
 use std::time::Duration;
 
 use tokio::task::unconstrained;
 
-use super::AbsenceRun;
 use super::returns::Returns;
+use super::{AbsenceRun, aside};
 use crate::evaluate::{ExecutionTarget, Frame};
-use crate::inventory::{Absence, AbsenceCommand, Absences, NodeName, NodeSet};
+use crate::inventory::{Absence, AbsenceCommand, Absences, NodeName, NodeSet, Standing, WITHOUT};
 use crate::journal::Event;
 use crate::library::HostState;
-use crate::plan::Plan;
+use crate::plan::OnStep;
 use crate::report::neutralise_text;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
@@ -22,15 +22,6 @@ use crate::transport::{Answers, Io};
 
 /// How long a look waits for anything. The run may be the repair, and `put-back` has more patience.
 const PATIENCE: Duration = Duration::from_secs(30);
-
-/// Looks at these hosts before the first step of a new run, whose opening guards would find them missing.
-pub(crate) async fn look_first(plan: &Plan, io: Io<'_>, shared: (&RunOptions, &RunEnvironment)) {
-    let (session, mut events) = (SessionState::default(), Vec::<Event>::new());
-    let run = Executor::new(plan, io, shared, &session, &mut events);
-    if run.left_hosts().matter() {
-        run.left_hosts().look_at_due().await;
-    }
-}
 
 pub(in crate::run) struct LeftHosts<'r, 'w>(&'r Executor<'w>);
 
@@ -57,28 +48,61 @@ impl LeftHosts<'_, '_> {
         self.records().iter().map(Absence::node).collect()
     }
 
-    /// Those that count as down. A resume replays its steps as they were, and a host at work counts by its tokens.
+    /// Those that count as down. A resume replays its steps as they were.
     pub fn hosts(&self) -> NodeSet {
-        match self.0.is_replaying() {
-            true => NodeSet::default(),
-            false => self.recorded().difference(&self.0.out.at_work.borrow()),
+        if self.0.is_replaying() {
+            return NodeSet::default();
         }
+        self.recorded()
     }
 
-    /// Whether this run could do to other hosts what was done to them.
-    fn matter(&self) -> bool {
-        let plan = self.0.plan;
-        if self.records().is_empty()
-            || matches!(
-                self.0.environment.absence_command.get(),
-                Some(AbsenceCommand::PutBack(_))
-            )
-        {
-            return false;
-        }
-        plan.acting().is_some_and(|it| it.takes_away)
-            || plan.all_steps().any(|it| plan.compares_host(&it.kind))
-            || self.is_repetition()
+    pub fn is_rollback(&self) -> bool {
+        let author = self.0.environment.author.get();
+        author.is_some_and(|author| author.job.rolls_back.is_some())
+    }
+
+    /// Whether the run is meant to work on a host although that is out: it has the job of the record, or names no host in
+    /// service.
+    pub fn is_meant(&self, node: &NodeName) -> bool {
+        let environment = self.0.environment;
+        let has_job = |record: &Absence| {
+            environment
+                .author
+                .get()
+                .is_some_and(|author| author.has_job_of(record))
+        };
+        let has_job = environment.absences.borrow().of(node).is_some_and(has_job);
+        (has_job || self.is_singled_out(node)) && !self.0.plan.inventory.without.contains(node)
+    }
+
+    fn is_singled_out(&self, node: &NodeName) -> bool {
+        let out = self.0.environment.absences.borrow().hosts();
+        let rollouts = self.0.out.rollouts.borrow();
+        let mut selections = rollouts
+            .last()
+            .map(|rollout| &rollout.selected)
+            .into_iter()
+            .chain(&self.0.limit.inside);
+        selections.any(|hosts| hosts.contains(node) && hosts.is_within(&out))
+    }
+
+    /// Whether the run does on a host alone what that has missed.
+    pub fn catches_up(&self, record: &Absence) -> bool {
+        let author = self.0.environment.author.get();
+        let makes_up =
+            author.is_some_and(|author| record.missed.iter().any(|missed| author.makes_up_for(missed)));
+        makes_up && self.is_singled_out(&record.node())
+    }
+
+    /// Those of these hosts that go first. Until they are back, they use up the budgets of the others.
+    pub fn first_of(&self, nodes: &NodeSet) -> NodeSet {
+        let absences = self.0.environment.absences.borrow();
+        let out = absences
+            .out()
+            .filter(|record| !record.is_own())
+            .map(Absence::node);
+        out.filter(|node| nodes.contains(node) && self.is_meant(node))
+            .collect()
     }
 
     /// Such a run has no lock, so it neither returns a host nor endangers one.
@@ -87,24 +111,43 @@ impl LeftHosts<'_, '_> {
         author.is_some_and(|it| !it.has_lock) && !self.0.options.dry_run
     }
 
-    fn is_repetition(&self) -> bool {
-        self.records().iter().any(|it| it.job == self.0.records().job())
+    /// The records of the hosts that this job has broken, and that the run has neither repaired nor been told to leave.
+    fn broken(&self) -> Vec<Absence> {
+        let run = self.0;
+        let Some(author) = run.environment.author.get() else {
+            return Vec::new();
+        };
+        let mut records = self.records();
+        records.retain(|record| {
+            let host = record.node();
+            let is_repaired = record.standing == Standing::Held && run.out.finished.borrow().contains(&host);
+            record.job == author.job.name
+                && record.state != WITHOUT
+                && !is_repaired
+                && !run.plan.inventory.without.contains(&host)
+                && !run.is_left_out_host(&host)
+        });
+        records
     }
 
     pub fn state_before(&self, node: &NodeName) -> Option<HostState> {
         let record = self.records().into_iter().find(|it| it.host == node.as_str())?;
-        HostState::read(&serde_json::from_str::<Returns>(&record.data).ok()?.before?)
+        HostState::read(&Returns::of(&record).before?)
     }
 
     /// The record that keeps `node` up.
     fn blocker(&self, node: &NodeName) -> Option<Absence> {
-        let is_blocking = |it: &Absence| !self.0.overrides().allows(TAKEN_OUT, Some(&it.node()));
+        let is_blocking = |record: &Absence| {
+            let host = record.node();
+            !self.0.overrides().allows(TAKEN_OUT, Some(&host)) && !self.0.out.at_work.borrow().contains(&host)
+        };
         let is_out = self.0.environment.absences.borrow().of(node).is_some();
-        self.records().into_iter().find(is_blocking).filter(|_| !is_out)
+        self.broken().into_iter().find(is_blocking).filter(|_| !is_out)
     }
 
     pub fn obstacle(&self, node: &NodeName) -> Option<Obstacle> {
         let record = self.blocker(node).filter(|_| !self.only_looks())?;
+        self.0.without().advise([&record.node()]);
         Some(Obstacle {
             why: format!(
                 "{} {}; {}",
@@ -118,19 +161,41 @@ impl LeftHosts<'_, '_> {
         })
     }
 
-    /// A run with the same steps changes no further host, also by commands that take nothing down.
-    pub async fn begin_block(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
-        if self.recorded().contains(node) {
-            self.0.out.at_work.borrow_mut().insert(node.clone());
-        } else if self.is_repetition() {
-            self.refuse_others(context, node).await?;
+    /// The job that has broken a host changes no further one, also by commands that take nothing down.
+    pub async fn begin_block(
+        &self,
+        context: &ExecutionContext,
+        on: &OnStep,
+        node: &NodeName,
+    ) -> Result<(), Interrupt> {
+        let run = self.0;
+        Box::pin(run.without().take_out()).await;
+        if !self.recorded().contains(node) {
+            if self.broken().is_empty() {
+                return Ok(());
+            }
+            return self.refuse_others(context, node).await;
+        }
+        run.out.at_work.borrow_mut().insert(node.clone());
+        // The block does not drain a host that stays out, and a record does not prove that it is drained.
+        if run.gate().absent().hosts().contains(node) && self.interrupts(on) && !run.is_history(context) {
+            if let Some(replay) = run.resume.replay() {
+                replay.go_live(&context.path).await;
+            }
+            Box::pin(aside::drain(run, node)).await;
         }
         Ok(())
     }
 
-    /// The block may have been the repair.
-    pub async fn end_block(&self, node: &NodeName) {
-        if !self.0.out.at_work.borrow().contains(node) {
+    fn interrupts(&self, on: &OnStep) -> bool {
+        on.takes_down() || on.activates(self.0.plan)
+    }
+
+    /// The block may have been the repair, unless it has only prepared a later one.
+    pub async fn end_block(&self, on: &OnStep, node: &NodeName) {
+        if !self.0.out.at_work.borrow().contains(node)
+            || !(self.interrupts(on) || on.is_last_change(self.0.plan))
+        {
             return;
         }
         // A later block is to start what this one has stopped.
@@ -149,7 +214,7 @@ impl LeftHosts<'_, '_> {
         self.0.out.finished.borrow_mut().insert(node.clone());
         if self.0.is_dry_run() {
             // Only a real run can tell, and it stops here if the host is unhealthy.
-            return self.close(node);
+            return self.close_returnable(node);
         }
         if !self.0.is_replaying() {
             unconstrained(self.0.environment.looked_at.lock())
@@ -159,13 +224,13 @@ impl LeftHosts<'_, '_> {
         }
     }
 
-    /// Refuses to take a host down while another is out, or while nobody can tell.
+    /// Refuses to take a host down beside one that this job has broken, or while nobody can tell which hosts are out.
     pub async fn refuse_others(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
         let run = self.0;
         let unlisted = self.describe_unlisted();
         // A cleanup brings its host back, and an outage has lifted the budgets.
         let is_exempt = context.is_cleanup || context.outage.is_some() || run.is_history(context);
-        if is_exempt || (self.records().is_empty() && unlisted.is_none()) {
+        if is_exempt || (self.broken().is_empty() && unlisted.is_none()) {
             return Ok(());
         }
         if let Some(replay) = run.resume.replay() {
@@ -176,7 +241,7 @@ impl LeftHosts<'_, '_> {
             run.refuse(context, TAKEN_OUT, message, Some(help))?;
         }
         Box::pin(self.look_at_due()).await;
-        for record in self.records() {
+        for record in self.broken() {
             let host = record.node();
             if run.overrides().allows(TAKEN_OUT, Some(&host)) && !run.out.overridden.borrow().contains(&host)
             {
@@ -206,7 +271,10 @@ impl LeftHosts<'_, '_> {
     /// A run that has nothing left to do must not report success over such a host.
     pub async fn check_last(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         let run = self.0;
-        if !run.is_runbook || run.environment.absence_command.get().is_some() || !self.matter() {
+        if run.environment.absence_command.get().is_some()
+            || self.records().is_empty()
+            || run.plan.acting().is_none()
+        {
             return Ok(());
         }
         if let Some(replay) = run.resume.replay() {
@@ -220,11 +288,9 @@ impl LeftHosts<'_, '_> {
         self.look_at_due().await;
         let counts = |it: &Absence| {
             let host = it.node();
-            run.limit.includes(&host)
-                && !run.is_left_out_host(&host)
-                && !run.overrides().allows(TAKEN_OUT, Some(&host))
+            run.is_runbook && run.limit.includes(&host) && !run.overrides().allows(TAKEN_OUT, Some(&host))
         };
-        self.records()
+        self.broken()
             .into_iter()
             .find(counts)
             .map_or(Ok(()), |it| self.refuse(context, &it))
@@ -232,33 +298,23 @@ impl LeftHosts<'_, '_> {
 
     fn refuse(&self, context: &ExecutionContext, record: &Absence) -> Result<(), Interrupt> {
         let host = &record.host;
-        let help = format!(
-            "{}; to continue while it stays out, pass --override {TAKEN_OUT}@{host}=\"why\"",
-            advise_repair(record)
-        );
-        self.0.refuse(
-            context,
-            TAKEN_OUT,
-            format!("{host} {}", record.describe()),
-            Some(help),
-        )
+        let message = format!("{host} {}", record.describe());
+        let refused = self
+            .0
+            .refuse(context, TAKEN_OUT, message, Some(advise_repair(record)));
+        refused.inspect_err(|_| self.0.without().advise([&record.node()]))
     }
 
-    /// Looks at each host once, and again after the run has changed it.
+    /// Looks at each host that the run has done and may return, and again after it has changed that host.
     pub async fn look_at_due(&self) {
         let run = self.0;
-        if self.records().is_empty() || run.environment.author.get().is_none() || self.only_looks() {
+        let due = self.returnable().intersection(&run.out.finished.borrow());
+        if due.is_empty() || self.only_looks() {
             return;
         }
         let mut looked_at = unconstrained(run.environment.looked_at.lock()).await;
-        for node in self.recorded().iter() {
-            // A resume continues on such a host as if it were still drained.
-            let has_begun = run.resume.past().is_some_and(|past| {
-                past.changes()
-                    .any(|(_, at)| at.is_some_and(|it| it == node.as_str()))
-            });
-            let is_at_work = run.out.at_work.borrow().contains(node)
-                || (has_begun && !run.out.finished.borrow().contains(node));
+        for node in &due {
+            let is_at_work = run.out.at_work.borrow().contains(node);
             if !is_at_work && looked_at.insert(node.clone()) {
                 Box::pin(self.look(node)).await;
             }
@@ -280,7 +336,7 @@ impl LeftHosts<'_, '_> {
             if is_dry_run {
                 returns.blocks.clear();
                 returns.members.clear();
-                returns.is_of_script = false;
+                returns.lacks_blocks = false;
             }
             absence.come_back(&returns).await.map(drop)
         };
@@ -302,8 +358,27 @@ impl LeftHosts<'_, '_> {
         self.tell(&format!("note: {node} stays out: {why}"));
     }
 
-    fn close(&self, node: &NodeName) {
-        for record in self.records().iter().filter(|it| it.host == node.as_str()) {
+    fn returnable(&self) -> NodeSet {
+        let held: NodeSet = self
+            .0
+            .environment
+            .absences
+            .borrow()
+            .held()
+            .map(Absence::node)
+            .collect();
+        self.recorded().difference(&held)
+    }
+
+    fn close_returnable(&self, node: &NodeName) {
+        if !self.returnable().contains(node) {
+            return;
+        }
+        for record in self
+            .records()
+            .iter()
+            .filter(|record| record.host == node.as_str())
+        {
             self.0.environment.absences.close(record);
         }
     }
@@ -359,5 +434,5 @@ impl LeftHosts<'_, '_> {
 
 fn advise_repair(record: &Absence) -> String {
     let host = &record.host;
-    format!("repair {host} first, by hand or by a run with --limit {host}")
+    format!("do {host} first, with --limit {host}; or repair it by hand, and run `quorate put-back {host}`")
 }

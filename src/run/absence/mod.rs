@@ -1,15 +1,20 @@
 //! `quorate take-out` and `put-back`: the start and the end of one `losing $node`, in two runs.
 //!
-//! A run keeps the same record while it has a host out (`records`), and a later run may put that host back (`left`).
+//! A run keeps the same record while it has a host out (`records`), or does without it (`without`). The record lists the
+//! runs that the host has missed (`missed`). A later run of the same job (`job`) may put the host back (`left`).
 //!
 //! A module says how to undo a change before it makes it, and `take-out` records that in the cluster at once. So whenever
 //! either command is killed, the record has all that is owed, and the command can be repeated.
 
+mod aside;
+mod job;
 mod left;
+mod missed;
 mod records;
 mod returns;
 mod state;
 mod store;
+mod without;
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -33,10 +38,12 @@ use crate::lock::AbsenceBoard;
 use crate::plan::{ServiceTarget, Step, StepKind, is_take_out, leaving_verbs, steps_within};
 use crate::syntax::Arguments;
 use crate::value::Value;
-pub(crate) use left::look_first;
+pub(crate) use job::{COPY_TITLE, Job, ON_NODES_TITLE, ROLLING_TITLE};
+pub(crate) use missed::MISSED;
 use returns::{Returns, blocks_in, blocks_of};
 pub(super) use state::OutState;
 pub(crate) use store::AbsenceStore;
+pub(crate) use without::take_out_first;
 
 /// How long `put-back` waits for a host that may be booting.
 const BOOT_PATIENCE: Duration = Duration::from_secs(30);
@@ -196,6 +203,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
             reason: first(&wanted.reason, &earlier.reason),
             files: earlier.files,
             address: earlier.address,
+            missed: earlier.missed,
             data,
             ..Absence::clone(wanted)
         });
@@ -208,6 +216,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
             self.come_back_unrecorded(body).await?;
         }
         while let Some(record) = self.record() {
+            self.run.missed().ask(self.context, &record).await?;
             let outcome = async { self.come_back(&self.returns_of(&record)?).await }.await;
             if let Err(Interrupt::RunFailure(failure)) = &outcome {
                 let cause = failure.message.lines().next().unwrap_or_default().to_owned();
@@ -354,7 +363,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
             run.gate().watch().look_last(context).await?;
         }
         let mut by_modules = run.plan.calls_of(|name| name == ON_PUT_BACK);
-        if !returns.is_of_script {
+        if !returns.lacks_blocks {
             // A stored block would also undo what an operator has done in a pool since. Only `put-back` may do that.
             let is_unasked = run.environment.patience.is_some() && returns.as_root;
             by_modules.retain(|call| {
@@ -367,7 +376,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
             });
         }
         self.end_what_is_left(&by_modules).await?;
-        if !returns.is_of_script && !by_modules.is_empty() {
+        if !returns.lacks_blocks && !by_modules.is_empty() {
             self.require_up(&pools).await?;
         }
         let cleanups = Cleanups::default();

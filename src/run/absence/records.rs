@@ -8,13 +8,14 @@ use std::sync::Arc;
 
 use futures_util::stream::{self, StreamExt};
 
-use super::returns::{Returns, StoredBlock, blocks_of};
+use super::aside;
+use super::returns::{Block, Returns, StoredBlock, blocks_of};
 use super::state::HostWork;
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS, is_called_by_name};
-use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PAUSED};
-use crate::journal::{RunFailure, RunFailureKind, fingerprint};
+use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PAUSED, Standing};
+use crate::journal::{RunFailure, RunFailureKind};
 use crate::lock::AbsenceBoard;
-use crate::plan::{ServiceTarget, Step, StepKind, describe_step, steps_within};
+use crate::plan::{ServiceTarget, Step, StepKind, steps_within};
 use crate::run::cleanup::{Cleanup, Cleanups, Due};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
@@ -22,7 +23,6 @@ use crate::run::gate::Baseline;
 use crate::run::gate::comparison::Comparison;
 use crate::run::gate::overrides::TAKEN_OUT;
 use crate::transport::resume_names::REPEAT_AFTER_REPAIR;
-use crate::value::quote;
 
 /// What `begin_check` has noted.
 #[derive(Default)]
@@ -53,21 +53,7 @@ impl Records<'_, '_> {
             && environment.absence_command.get().is_none()
             && absences.is_read
             && !self.0.is_replaying()
-            && absences.taken_out().all(|it| it.host != node.as_str())
-    }
-
-    /// The same for two runs with the same steps and arguments.
-    pub fn job(&self) -> &str {
-        self.0.out.job.get_or_init(|| {
-            let steps = steps_within(&self.0.plan.steps).map(|it| describe_step(&it.kind));
-            let arguments = self
-                .0
-                .plan
-                .arguments
-                .iter()
-                .map(|(name, value)| format!("{name}={value}"));
-            fingerprint(&self.0.masked(Vec::from_iter(steps.chain(arguments)).join("\n")))
-        })
+            && absences.held().all(|it| it.host != node.as_str())
     }
 
     fn update(&self, node: &NodeName, change: impl FnOnce(&mut HostWork)) {
@@ -79,13 +65,10 @@ impl Records<'_, '_> {
     }
 
     fn returns(&self, node: &NodeName) -> Returns {
-        let returns = self
-            .record(node)
-            .and_then(|it| serde_json::from_str(&it.data).ok());
-        returns.unwrap_or_default()
+        self.record(node).as_ref().map(Returns::of).unwrap_or_default()
     }
 
-    fn board(&self) -> AbsenceBoard<'_> {
+    pub(super) fn board(&self) -> AbsenceBoard<'_> {
         AbsenceBoard::new(self.0.direct_io.transport, &self.0.plan.inventory)
     }
 
@@ -106,8 +89,8 @@ impl Records<'_, '_> {
             since: author.since.clone(),
             until: author.since.clone(),
             run: author.run.clone(),
-            job: self.job().to_owned(),
-            is_own: true,
+            job: author.job.name.clone(),
+            standing: Standing::Own,
             data: returns.to_json(),
             ..earlier.clone()
         };
@@ -116,7 +99,7 @@ impl Records<'_, '_> {
         }
     }
 
-    async fn await_majority(&self, node: &NodeName) {
+    pub(super) async fn await_majority(&self, node: &NodeName) {
         let (environment, nodes) = (self.0.environment, self.board().nodes());
         let needed = if environment.is_degraded.get() {
             1
@@ -153,12 +136,7 @@ impl Records<'_, '_> {
         }
         let (mut returns, is_first) = (self.returns(node), self.record(node).is_none());
         let known = returns.blocks.len();
-        let mut unstored = returns.include(&blocks_of(self.0.plan), &cleanups.borrow()).err();
-        // Every account on the lock's nodes can read the record.
-        let text = serde_json::to_string(&returns.blocks[known..]).unwrap_or_default();
-        if self.0.masked(text.clone()) != text {
-            unstored = returns.blocks.drain(known..).map(|it| it.verb).next_back();
-        }
+        let unstored = self.include_blocks(&mut returns, &blocks_of(self.0.plan), cleanups);
         self.update(node, |it| {
             it.added
                 .extend(returns.blocks[known..].iter().map(|it| it.verb.clone()))
@@ -171,6 +149,23 @@ impl Records<'_, '_> {
         if is_first {
             self.await_majority(node).await;
         }
+    }
+
+    /// Returns the name of a verb whose block cannot be stored.
+    pub(super) fn include_blocks(
+        &self,
+        returns: &mut Returns,
+        blocks: &[Block<'_>],
+        cleanups: &Cleanups,
+    ) -> Option<String> {
+        let known = returns.blocks.len();
+        let unstored = returns.include(blocks, &cleanups.borrow()).err();
+        // Every account on the lock's nodes can read the record.
+        let text = serde_json::to_string(&returns.blocks[known..]).unwrap_or_default();
+        if self.0.masked(text.clone()) != text {
+            return returns.blocks.drain(known..).map(|block| block.verb).next_back();
+        }
+        unstored
     }
 
     pub fn end_take_out(&self, node: &NodeName) {
@@ -276,16 +271,23 @@ impl Records<'_, '_> {
         units: Vec<String>,
         member: Option<&ServiceTarget>,
     ) {
-        self.update(node, |it| {
-            it.fault = Some(fault);
-            it.units.extend(units);
-            it.members.extend(member.cloned());
+        let shares_load = member.is_some_and(|member| self.0.plan.program.shares_load(&member.service));
+        self.update(node, |work| {
+            // The run has drained the host for whatever serves its clients, and not for an agent.
+            work.fails_clients |= shares_load || !work.added.is_empty();
+            work.fault = Some(fault);
+            work.units.extend(units);
+            work.members.extend(member.cloned());
         });
     }
 
     /// What has crashed was rolled back, and works again. The end of the run still looks at its members.
     pub fn forget_crash(&self, node: &NodeName) {
-        self.update(node, |it| (it.fault, it.units) = (None, Vec::new()));
+        self.update(node, |work| {
+            work.fault = None;
+            work.fails_clients = false;
+            work.units.clear();
+        });
     }
 
     /// A member that the run has taken down is not back.
@@ -325,21 +327,32 @@ impl Records<'_, '_> {
         let Some(node) = context.node().filter(|_| check.members > 0) else {
             return;
         };
-        self.update(node, |it| {
-            it.members
-                .truncate(it.members.len().saturating_sub(check.members))
+        let mut passed = Vec::new();
+        self.update(node, |work| {
+            passed = work
+                .members
+                .split_off(work.members.len().saturating_sub(check.members));
         });
+        for member in &passed {
+            self.0.gate().watch().add_member(context, member);
+        }
         if check.has_own_record {
             self.close(node);
         }
     }
 
     /// At the end of the run, decides which hosts stay out, and names them.
-    pub async fn conclude(&self, failure: Option<&mut RunFailure>) {
+    pub async fn conclude(&self, mut failure: Option<&mut RunFailure>) {
         self.review(failure.as_deref()).await;
+        self.0.missed().conclude(failure.is_none());
+        self.name_broken_hosts(failure.as_deref_mut());
+        self.0.without().conclude(failure.as_deref());
+    }
+
+    fn name_broken_hosts(&self, failure: Option<&mut RunFailure>) {
         let absences = self.0.environment.absences.borrow();
         let mut reasons = BTreeMap::<&str, NodeSet>::new();
-        for record in absences.out().filter(|it| it.is_own && it.state == OUT) {
+        for record in absences.out().filter(|it| it.is_own() && it.state == OUT) {
             reasons.entry(&record.reason).or_default().insert(record.node());
         }
         let hosts = NodeSet::from_iter(reasons.values().flatten().cloned());
@@ -350,17 +363,12 @@ impl Records<'_, '_> {
                 .map(|(why, hosts)| format!("out until repaired: {hosts} ({why})")),
         );
         lines.push(format!(
-            "after the repair, `quorate put-back {first}` or the next run returns the host to service"
+            "after the repair, this job or `quorate put-back {first}` returns the host to service"
         ));
         let Some(failure) = failure else {
             return self.0.left_hosts().tell(&format!("note: {}", lines.join("; ")));
         };
-        if self.0.is_runbook {
-            lines.push(format!(
-                "to finish only the other hosts, resume with --skip {}",
-                quote(&hosts.to_string())
-            ));
-        }
+        self.0.without().advise(&hosts);
         let is_own_command = |it: &Step| {
             matches!(it.kind, StepKind::Command(_))
                 && it.acts()
@@ -402,6 +410,17 @@ impl Records<'_, '_> {
         let due = hosts.iter().filter(is_due).filter(|it| self.keeps(it));
         let reviews = stream::iter(due).map(|node| self.review_host(node, failure));
         reviews.buffered(run.fan_out()).collect::<()>().await;
+        for node in hosts.iter().filter(|node| self.keeps(node)) {
+            let fails_clients = run
+                .out
+                .hosts
+                .borrow()
+                .get(node)
+                .is_some_and(|work| work.fails_clients);
+            if fails_clients && is_due(&node) && !self.returns(node).has_drain() {
+                Box::pin(aside::drain(run, node)).await;
+            }
+        }
     }
 
     async fn review_host(&self, node: &NodeName, failure: Option<&RunFailure>) {

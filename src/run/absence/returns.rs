@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::check::conventions::is_called_by_name;
+use crate::check::conventions::{ON_LEAVE_POOLS, is_called_by_name};
 use crate::evaluate::Frame;
+use crate::inventory::Absence;
 use crate::library::HostState;
 use crate::plan::{Plan, ServiceTarget, Step, StepKind, steps_within};
 use crate::run::cleanup::{Cleanup, Due};
@@ -31,9 +32,12 @@ pub(super) struct Returns {
     /// A verb whose block is owed, and could not be stored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unstored: Option<String>,
-    /// A script of 0.5 or earlier stores no blocks, so the modules must find what it has left.
+    /// Whether a drain may have no block here, so that the modules must find what it has left.
+    #[serde(default, rename = "is_of_script", skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_blocks: bool,
+    /// Whether the run has drained the host apart from its steps, so that a resume does not return it by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub is_of_script: bool,
+    pub is_aside: bool,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -86,6 +90,17 @@ pub(super) fn blocks_in(steps: &[Step]) -> Vec<Block<'_>> {
 }
 
 impl Returns {
+    /// Empty if the record's data cannot be read.
+    pub fn of(record: &Absence) -> Returns {
+        serde_json::from_str(&record.data).unwrap_or_default()
+    }
+
+    pub fn has_drain(&self) -> bool {
+        self.blocks
+            .iter()
+            .any(|block| block.verb.ends_with(ON_LEAVE_POOLS))
+    }
+
     /// The first reading stays.
     pub fn include_baseline(&mut self, baseline: &Baseline) {
         self.members

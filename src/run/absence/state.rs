@@ -1,6 +1,6 @@
 //! What a run remembers about hosts that are out, beside their records.
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use crate::inventory::{NodeName, NodeSet};
@@ -10,7 +10,12 @@ use crate::run::gate::Baseline;
 #[derive(Default)]
 pub(in crate::run) struct OutState {
     pub(super) hosts: RefCell<BTreeMap<NodeName, HostWork>>,
-    pub(super) job: OnceCell<String>,
+    /// The outermost blocks that change hosts, in their order.
+    pub(super) rollouts: RefCell<Vec<Rollout>>,
+    /// The members that were down at the last count, for each service that shares a load.
+    pub(super) down: RefCell<BTreeMap<String, NodeSet>>,
+    /// The hosts that have kept the run from going on.
+    pub(super) in_the_way: RefCell<NodeSet>,
     /// The hosts that the journal has left in the middle of a take-out.
     pub(super) replayed: RefCell<NodeSet>,
     pub(super) has_warned: Cell<bool>,
@@ -19,6 +24,18 @@ pub(in crate::run) struct OutState {
     pub(super) at_work: RefCell<NodeSet>,
     pub(super) finished: RefCell<NodeSet>,
     pub(super) overridden: RefCell<NodeSet>,
+}
+
+/// An outermost `on` that changes hosts.
+pub(super) struct Rollout {
+    /// The hosts that it names, and those of them that the limit selects.
+    pub(super) all: NodeSet,
+    pub(super) selected: NodeSet,
+    /// Whether it takes only the hosts that need it, so that one which cannot be asked is not among `all`.
+    pub(super) is_measured: bool,
+    pub(super) done: NodeSet,
+    /// Whether a host in service has got a change.
+    pub(super) has_changed: bool,
 }
 
 /// What this attempt has seen of a host.
@@ -30,6 +47,8 @@ pub(super) struct HostWork {
     pub(super) added: Vec<String>,
     /// What has gone wrong there, whatever a later look shows.
     pub(super) fault: Option<String>,
+    /// Whether something that serves clients there has failed after its change.
+    pub(super) fails_clients: bool,
     /// The units and services that must be seen working again.
     pub(super) units: Vec<String>,
     pub(super) members: Vec<ServiceTarget>,

@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 
 use crate::inventory::{Absence, Absences, BACK, NodeName, NodeSet, UNKNOWN};
 use crate::lock::AbsenceBoard;
+use crate::run::Author;
 
 #[derive(Default)]
 pub(crate) struct AbsenceStore {
@@ -27,6 +28,13 @@ impl AbsenceStore {
 
     pub fn replace(&self, absences: Absences) {
         self.absences.replace(absences);
+    }
+
+    /// Works out what a run has to do with each record.
+    pub fn claim(&self, author: &Author, without: &NodeSet, is_resume: bool) {
+        for record in &mut self.absences.borrow_mut().records {
+            record.standing = author.standing_of(record, without, is_resume);
+        }
     }
 
     /// Replaces the record with the same files.

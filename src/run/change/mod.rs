@@ -49,7 +49,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
     }
 
     /// Walks the block of an `on`. `is_nested`: an enclosing block works on the same host, and will compare it.
-    /// Also returns whether the block has acted.
+    /// Also returns whether the block has left a change.
     pub async fn carry_out(&self, on: &OnStep, is_nested: bool) -> (StepOutcome, bool) {
         let (run, cleanups) = (self.run, Cleanups::default());
         let mut outcome = Box::pin(self.admit(on)).await.map(|()| Value::text(""));
@@ -58,7 +58,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
             inner.is_last = true;
             outcome = run.sequence(inner, &on.body, &cleanups).await;
         }
-        let has_acted = self.log().has_acted;
+        let mut has_acted = self.log().has_acted;
         if !has_acted && !is_nested && outcome.is_ok() && on.body.iter().any(Step::acts) {
             self.pass_unchanged(&cleanups);
         }
@@ -80,6 +80,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
             checks.extend(self.checks_of_pools());
             outcome = Box::pin(self.roll_back_block(outcome, cleanups, checks)).await;
             run.gate().host_watch().give_up(self.node, on, &outcome);
+            has_acted = !self.is_as_before(&outcome);
         }
         run.state.borrow_mut().changes.remove(&self.context.body());
         (outcome, has_acted)

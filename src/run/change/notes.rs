@@ -9,13 +9,28 @@ use futures_util::FutureExt;
 use super::HostChange;
 use super::pending::{PendingChange, RESOLVED};
 use crate::check::Origin;
+use crate::journal::fingerprint;
+use crate::plan::{describe_step, steps_within};
 use crate::run::cleanup::Cleanup;
 use crate::run::execution_context::ExecutionContext;
+use crate::run::executor::Executor;
 use crate::transport::{Outcome, Purpose, Request};
 use crate::value::{CommandLine, Value};
 
 /// `put-back` ends a change that another run has made: exactly that one, whatever its job.
 const ENDED_ELSEWHERE: &str = "committed all again -";
+
+/// The same for two runs with the same steps and arguments.
+fn fingerprint_job(run: &Executor<'_>) -> String {
+    let steps = steps_within(&run.plan.steps).map(|step| describe_step(&step.kind));
+    let arguments = run
+        .plan
+        .arguments
+        .iter()
+        .map(|(name, value)| format!("{name}={value}"));
+    let lines: Vec<String> = steps.chain(arguments).collect();
+    fingerprint(&run.masked(lines.join("\n")))
+}
 
 impl HostChange<'_, '_> {
     /// The answer to a probe by which the module asks the run itself. The journal keeps it, since an edit changes the job.
@@ -58,7 +73,10 @@ impl HostChange<'_, '_> {
         } else {
             "first"
         };
-        format!("{} {run} {turn}", self.run.records().job())
+        format!(
+            "{} {run} {turn}",
+            self.run.fingerprint.get_or_init(|| fingerprint_job(self.run))
+        )
     }
 
     /// Whether an earlier step has changed the target of this `copy`, and answers for what other runs have left.

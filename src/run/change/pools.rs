@@ -114,6 +114,12 @@ impl HostChange<'_, '_> {
         if run.must_wait(&outcome) {
             return outcome;
         }
+        // It has missed another run since this one has drained it. Its record has what these blocks would do.
+        if run.gate().absent().hosts().contains(self.node) {
+            for dropped in back.cleanups.drain(..) {
+                run.settle_cleanup(&dropped);
+            }
+        }
         if !has_failed(&outcome)
             && self.owes_rollback()
             && let Err(failure) = self.try_return(&mut back.cleanups).await

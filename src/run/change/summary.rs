@@ -9,6 +9,31 @@ use crate::journal::{EventKind, HOST_STATE, RunFailureKind};
 use crate::run::execution_context::StepOutcome;
 
 impl HostChange<'_, '_> {
+    /// Whether a block that has failed has left nothing behind.
+    pub(super) fn is_as_before(&self, outcome: &StepOutcome) -> bool {
+        let log = self.log().clone();
+        let is_restored = log.has_reverted
+            && log.commands.is_empty()
+            && !log.has_changed_packages
+            && log
+                .pending
+                .iter()
+                .all(|change| change.is_restored && !change.has_earlier);
+        let is_down = self
+            .run
+            .state
+            .borrow()
+            .gate
+            .tokens()
+            .all()
+            .any(|(_, node)| node == self.node);
+        (is_restored || !log.has_acted)
+            && !is_down
+            && !log.has_left_stopped()
+            && !self.has_undo_left()
+            && !self.run.must_wait(outcome)
+    }
+
     pub(super) async fn tell_state(&self, outcome: &StepOutcome) {
         let run = self.run;
         let log = self.log().clone();

@@ -42,7 +42,13 @@ pub(in crate::run) async fn survey(
     if may_fail || context.is_caught || context.outage.is_some() || nodes.len() < 2 {
         return Ok(());
     }
-    let mut due = nodes.difference(&run.gate().absent().counted());
+    // A host that is out and goes first must answer.
+    let out = run
+        .gate()
+        .absent()
+        .counted()
+        .difference(&run.left_hosts().first_of(nodes));
+    let mut due = nodes.difference(&out);
     due = due
         .iter()
         .filter(|it| !run.is_left_out_host(it))
@@ -242,8 +248,8 @@ impl<'s> Survey<'s, '_> {
         };
         let hosts = NodeSet::from_iter(silent.iter().map(|it| it.0.clone()));
         let message = format!("cannot reach {hosts}, so this block has changed no host: {why}");
-        let failure = self.context.fail(RunFailureKind::Unreachable, message);
-        Err(failure.with_help(self.advise(&hosts)))
+        run.without().advise(&hosts);
+        Err(self.context.fail(RunFailureKind::Unreachable, message))
     }
 
     fn advise(&self, hosts: &NodeSet) -> String {

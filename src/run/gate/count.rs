@@ -37,13 +37,13 @@ impl Gate<'_, '_> {
         }
         let (loss, counted) = self.count_loss(context, budget, target, Some(node)).await?;
         // A rollback takes nothing away from a member that is down already.
-        let is_repair = context.undo.is_some() && counted.blind.is_none() && counted.down.contains(node);
-        if loss.is_allowed() || is_repair {
+        let is_rollback = context.undo.is_some() || self.run.left_hosts().is_rollback();
+        if loss.is_allowed() || (is_rollback && counted.is_surely_down(node)) {
             return Ok(());
         }
         let (service, held) = (&target.service.name, self.tokens_of(target));
-        let message = counted.refusal(&budget.node, node, service, &held, &loss);
         let absent = self.absent().counted().intersection(&counted.members);
+        let message = counted.refusal(&budget.node, node, service, &held, &absent, &loss);
         let help = match counted.blind {
             None if !absent.is_empty() => format!("wait for `quorate put-back {absent}`"),
             Some(_) => messages::find_out_why().to_owned(),
@@ -158,8 +158,21 @@ impl Gate<'_, '_> {
         losing: Option<&NodeName>,
     ) -> Loss {
         let replaced = self.run.state.borrow().gate.tokens.replaced(&target.key());
-        let members = counted.each_member(&self.absent().with_tokens(target), &replaced);
-        budget.loss(&members, losing, &|node| self.domain(budget, node))
+        let mut members = counted.each_member(&self.absent().with_tokens(target), &replaced);
+        let domain = |node: &NodeName| self.domain(budget, node);
+        let without = self.absent().without().intersection(&counted.members);
+        if without.is_empty() || !self.run.plan.program.shares_load(&target.service) {
+            return budget.loss(&members, losing, &domain);
+        }
+        members.retain(|member| member.host.as_ref().is_none_or(|host| !without.contains(host)));
+        let remaining = counted.members.len() - without.len();
+        let share = target
+            .service
+            .share
+            .map(|share| Budget::share_of(share, remaining));
+        let mut loss = share.as_ref().unwrap_or(budget).loss(&members, losing, &domain);
+        loss.may_be_away = loss.may_be_away.min(remaining.saturating_sub(1));
+        loss
     }
 
     /// The members that have been replaced, and so no longer count as down.
@@ -198,7 +211,7 @@ impl Gate<'_, '_> {
                     });
             let counted = counted.await;
             if !inner.replies.is_some_and(|it| it.has_assumed.get()) {
-                return counted;
+                return counted.inspect(|counted| self.run.without().note_count(target, counted));
             }
             Rc::make_mut(&mut self.run.state.borrow_mut().gate.assumed).insert(target.key());
         }
@@ -356,6 +369,10 @@ impl Counted {
             members,
             ..Counted::default()
         }
+    }
+
+    pub fn is_surely_down(&self, node: &NodeName) -> bool {
+        self.blind.is_none() && self.down.contains(node)
     }
 
     /// Counts all members of these hosts as down.

@@ -121,7 +121,14 @@ impl<'a, 'w> Forecast<'a, 'w> {
             }
             (None, None) => Rc::new(Counted::of_group(group)),
         };
-        self.counted.borrow_mut().insert(role.key(), counted.clone());
+        if self
+            .counted
+            .borrow_mut()
+            .insert(role.key(), counted.clone())
+            .is_none()
+        {
+            self.executor.without().note_count(role, &counted);
+        }
         if !away.is_empty() {
             Rc::make_mut(&mut counted).mark_down(&away);
         }
@@ -147,16 +154,25 @@ impl<'a, 'w> Forecast<'a, 'w> {
             .executor
             .gate()
             .loss(&budget.node, role, &counted, Some(node));
-        if loss.is_allowed() {
+        if loss.is_allowed() || self.is_repair(node, role)? {
             return Ok(None);
         }
         let held = self.executor.gate().tokens_of(role);
-        let why = counted.refusal(&budget.node, node, &service.name, &held, &loss);
+        let out = self.executor.gate().absent().counted();
+        let why = counted.refusal(&budget.node, node, &service.name, &held, &out, &loss);
         let summary = budget_summary(&budget.node, service, &counted);
         Ok(self.refuse(node, budget_name(service), why, summary))
     }
 
+    /// A rollback takes nothing away from a member that is down already.
+    fn is_repair(&self, node: &NodeName, role: &ServiceTarget) -> Result<bool, Stop> {
+        Ok(self.executor.left_hosts().is_rollback() && self.members(role)?.is_surely_down(node))
+    }
+
     fn check_before_stop(&self, node: &NodeName, role: &ServiceTarget) -> Found {
+        if self.executor.plan.program.is_pool_membership(&role.service) && self.is_repair(node, role)? {
+            return Ok(None);
+        }
         let away = self.away.intersection(&self.executor.group_of(&role.service));
         let frame = role.frame(&ExecutionTarget::Node(node.clone()), "stop");
         let frame = frame.losing_also(&away.union(&self.executor.gate().absent().with_tokens(role)));

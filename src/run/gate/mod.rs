@@ -30,7 +30,7 @@
 //! 11. No further host goes down, and the run does not succeed, if a unit that it restarted has not stayed up: `crash_watch`.
 //! 12. A reboot waits for the programs that block a shutdown: `inhibitors`.
 //! 13. A command that has restarted or ended something on one host counts as a restart on the others: `host_watch`.
-//! 14. While another run's host is out and unhealthy, only that host may go down: `absence/left.rs`.
+//! 14. A job does not go on beside a host that it has broken: `absence/left.rs`.
 //! 15. After any other change, the first host of an `on` is compared, too: `host_watch`.
 //! 16. A run does not succeed if a compared host keeps a fault that would show only later: `flaws`.
 //!
@@ -115,9 +115,13 @@ impl<'r, 'w> Gate<'r, 'w> {
         target: &[ServiceTarget],
     ) -> Result<(), Refusal> {
         self.check_host(context, node).await.map_err(Refusal::Host)?;
-        self.check_services(context, node, target)
+        let checked = self.check_services(context, node, target).await;
+        // This comes second, to use the same replies. A budget may have refused because of what it finds.
+        self.watch()
+            .check_members(context, target)
             .await
-            .map_err(Refusal::Service)?;
+            .map_err(Refusal::Host)?;
+        checked.map_err(Refusal::Service)?;
         for one in target {
             self.run.reconciler().stop_relying(Some(one), node);
             self.watch().forget_service(node, one);
@@ -137,8 +141,22 @@ impl<'r, 'w> Gate<'r, 'w> {
         with_guards: bool,
     ) -> Result<(), Interrupt> {
         self.check_host(context, node).await?;
+        let asked = self.ask_services_ahead(context, node, target, with_guards).await;
+        self.watch().check_members(context, target).await?;
+        asked
+    }
+
+    async fn ask_services_ahead(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &[ServiceTarget],
+        with_guards: bool,
+    ) -> Result<(), Interrupt> {
         for one in target {
-            self.ask_budget(context, node, one).await?;
+            if let Err(refused) = self.ask_budget(context, node, one).await {
+                return Err(self.name_all_needs(context, one, target, refused).await);
+            }
             // The budget of a balancer's pool is a guard, because each pool has its own.
             let with_guards = with_guards || self.run.plan.program.is_pool_membership(&one.service);
             let guards = self.run.services().hooks(one).map(|it| &it.before_stop);
@@ -149,8 +167,9 @@ impl<'r, 'w> Gate<'r, 'w> {
                     .program
                     .service_verb(&one.service, ON_HAND_OVER)
                     .is_none()
+                && let Err(refused) = self.ask_guards(context, one, guards).await
             {
-                self.ask_guards(context, one, guards).await?;
+                return Err(self.name_all_needs(context, one, target, refused).await);
             }
         }
         Ok(())
@@ -200,10 +219,13 @@ impl<'r, 'w> Gate<'r, 'w> {
         for one in &leaving {
             if context.outage.is_none() {
                 if let Err(refused) = self.ask_budget(context, node, one).await {
-                    return Err(self.name_other_refusals(context, one, refused).await);
+                    let refused = self.name_other_refusals(context, one, refused).await;
+                    return Err(self.name_all_needs(context, one, target, refused).await);
                 }
-                if let Some(hooks) = self.run.services().hooks(one) {
-                    self.ask_guards(context, one, &hooks.before_stop).await?;
+                if let Some(hooks) = self.run.services().hooks(one)
+                    && let Err(refused) = self.ask_guards(context, one, &hooks.before_stop).await
+                {
+                    return Err(self.name_all_needs(context, one, target, refused).await);
                 }
             }
             self.ask_dependents(context, node, one, target).await?;
@@ -233,6 +255,9 @@ impl<'r, 'w> Gate<'r, 'w> {
         target: &ServiceTarget,
         guards: &[Step],
     ) -> Result<(), Interrupt> {
+        if self.is_repair_in_pool(context, target).await {
+            return Ok(());
+        }
         let may_race = context.turn.is_admitted && context.is_concurrent && !guards.iter().any(Step::acts);
         let ask = async |context: &ExecutionContext| {
             let away = self.absent().with_tokens(target);
@@ -250,6 +275,18 @@ impl<'r, 'w> Gate<'r, 'w> {
             }
         }
         ask(context).await
+    }
+
+    /// A pool loses nothing when a rollback drains a member that is down already.
+    async fn is_repair_in_pool(&self, context: &ExecutionContext, target: &ServiceTarget) -> bool {
+        if !self.run.left_hosts().is_rollback() || !self.run.plan.program.is_pool_membership(&target.service)
+        {
+            return false;
+        }
+        let counted = self
+            .count_members(&context.further("whether it serves"), target)
+            .await;
+        counted.is_ok_and(|counted| context.node().is_some_and(|node| counted.is_surely_down(node)))
     }
 
     /// Checks a service of an enclosing `losing` right before it goes down: another member may have failed since.

@@ -101,6 +101,34 @@ impl Executor<'_> {
 }
 
 impl Gate<'_, '_> {
+    /// `--without` may lift the refusal of `service`. The refusal then also names the budgets among `all` that it would not.
+    pub(super) async fn name_all_needs(
+        &self,
+        context: &ExecutionContext,
+        service: &ServiceTarget,
+        all: &[ServiceTarget],
+        mut refused: Interrupt,
+    ) -> Interrupt {
+        let program = &self.run.plan.program;
+        let (Interrupt::RunFailure(failure), Some(node)) = (&mut refused, context.node()) else {
+            return refused;
+        };
+        if !program.shares_load(&service.service) || !self.run.without().advise_for(service, node) {
+            return refused;
+        }
+        let there = context.comparing(node, context.as_root);
+        for other in all.iter().filter(|other| !program.shares_load(&other.service)) {
+            if let Err(Interrupt::RunFailure(next)) = self.ask_budget(&there, node, other).await {
+                let name = budget_name(&other.service);
+                failure.add_help(format!(
+                    "`{name}` refuses too, also with --without: {}",
+                    next.message
+                ));
+            }
+        }
+        refused
+    }
+
     /// Adds to the refusal of a stop which of its guards would refuse as well: whoever overrides one has to override all.
     pub(super) async fn name_other_refusals(
         &self,

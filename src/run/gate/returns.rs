@@ -80,6 +80,7 @@ impl Gate<'_, '_> {
         }
         self.return_token(node, target);
         self.watch().add_service(context, target, began).await;
+        self.watch().add_member(context, target);
         if context.is_concurrent {
             // Another host's reading may still show this member as down.
             self.run.reading.end();

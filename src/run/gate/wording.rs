@@ -16,13 +16,14 @@ pub(super) fn budget_summary(budget: &Budget, service: &ServiceDefinition, count
 }
 
 impl Counted {
-    /// Why `node` may not go. `held` are the members that this run has taken down.
+    /// Why `node` may not go. `held` are the members that this run has taken down, and `out` the hosts that are out.
     pub(super) fn refusal(
         &self,
         budget: &Budget,
         node: &NodeName,
         service: &str,
         held: &NodeSet,
+        out: &NodeSet,
         loss: &Loss,
     ) -> String {
         if let Some(why) = &self.blind {
@@ -40,6 +41,7 @@ impl Counted {
         };
         let others = self
             .down
+            .union(&out.intersection(&self.members))
             .difference(held)
             .difference(&std::iter::once(node.clone()).collect());
         let down = if others.is_empty() {
@@ -59,6 +61,9 @@ impl Counted {
         let rule = match budget {
             Budget::Minority => messages::majority_must_stay(&loss.must_stay()),
             Budget::None => messages::none_may_be_lost().to_owned(),
+            // `--without` may have made it smaller.
+            Budget::Nodes(_) if loss.may_be_away == 0 => messages::none_may_be_lost().to_owned(),
+            Budget::Nodes(_) => messages::most_lost(&Budget::Nodes(loss.may_be_away as u32)),
             other => messages::most_lost(&other),
         };
         match budget {

@@ -9,7 +9,7 @@ use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::transport::{Answer, Question, QuestionKind};
 
-pub(in crate::run) const LEFT_OUT: &str = "left out by --skip";
+pub(in crate::run) const LEFT_OUT: &str = "left out by the resume";
 
 impl Executor<'_> {
     pub(in crate::run) fn is_left_out_host(&self, node: &NodeName) -> bool {

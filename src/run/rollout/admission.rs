@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 
+use super::canary::room_in;
 use crate::check::VerbDefinition;
 use crate::check::conventions::{ON_HAND_OVER, ON_LEAVE_HOST};
 use crate::evaluate::{Context, Mask, Stop};
@@ -17,7 +18,7 @@ use crate::run::cluster_status::{Needs, value_of};
 use crate::run::executor::Executor;
 use crate::run::gate::count::Counted;
 use crate::run::gate::forecast::{Departure, Forecast, Obstacle};
-use crate::run::gate::overrides::Overrides;
+use crate::run::gate::overrides::{Overrides, TAKEN_OUT};
 use crate::value::Value;
 
 /// The name for `--override` that lets a host go although one of its own services is down.
@@ -309,10 +310,9 @@ impl Executor<'_> {
         let excludes = |other: &NodeName| {
             alone.contains(node) || alone.contains(other) || (serial.contains(node) && serial.contains(other))
         };
-        let is_at_half = |group: &NodeSet| {
-            group.contains(node)
-                && away.iter().filter(|it| group.contains(it)).count() >= (group.len() / 2).max(1)
-        };
+        let out = self.gate().absent().counted();
+        let is_at_half =
+            |group: &NodeSet| group.contains(node) && away.intersection(group).len() >= room_in(group, &out);
         if away.iter().any(excludes) || fleet.halved.iter().any(is_at_half) {
             return false;
         }
@@ -384,7 +384,11 @@ impl Candidate<'_, '_> {
         self.gate.obstacle(node, &departure, || {
             let down = fleet.roles_of(node).map(|at| self.check_own_member(at));
             let order = fleet.roles_of(node).map(|at| Ok(self.check_order(at)));
-            down.chain(order).find_map(Result::transpose).transpose()
+            let last = [Ok(self.check_last_of_group())];
+            down.chain(order)
+                .chain(last)
+                .find_map(Result::transpose)
+                .transpose()
         })
     }
 
@@ -401,6 +405,18 @@ impl Candidate<'_, '_> {
             && self.gate.members(role)?.down.contains(self.node);
         let why = format!("its own {} is down", role.service.name);
         Ok(self.refuse(MEMBER_DOWN, why).filter(|_| is_down))
+    }
+
+    /// Half of a group may go at once, and the hosts that are out may be that half.
+    fn check_last_of_group(&self) -> Option<Obstacle> {
+        let out = self.executor.gate().absent().counted();
+        let mut groups = self
+            .fleet
+            .halved
+            .iter()
+            .filter(|group| group.len() > 1 && group.contains(self.node));
+        let group = groups.find(|group| group.difference(&out).iter().eq([self.node]))?;
+        self.refuse(TAKEN_OUT, format!("it is the last of {group} that is not out"))
     }
 
     /// Where a system cares about the order of versions, its leader waits for the other members.

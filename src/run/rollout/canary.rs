@@ -53,9 +53,11 @@ impl<'a, 'w> Canaries<'a, 'w> {
         };
         canaries.add_watched_groups(run, context, on, (all, batch)).await;
         let paced = on.paced_hosts(run.plan, context.span).intersection(batch);
+        let out = run.gate().absent().counted();
         let mut excess = Vec::new();
         for (name, group) in run.plan.inventory.groups() {
-            let (hosts, room) = (group.intersection(&paced), (group.len() / 2).max(1));
+            let hosts = group.intersection(&paced);
+            let room = room_in(group, &out);
             if hosts.len().min(width) > room {
                 excess.push((room, name));
                 canaries.groups.push(Group {
@@ -110,14 +112,15 @@ impl<'a, 'w> Canaries<'a, 'w> {
         let mut add = |hosts: &NodeSet, room: usize| {
             self.groups.push(Group {
                 hosts: hosts.intersection(&watched),
-                room: room.max(1),
+                room,
                 is_proven: false,
                 is_paced: false,
             });
         };
-        add(all, all.len() / 2);
+        let out = run.gate().absent().counted();
+        add(all, room_in(all, &out));
         for (_, hosts) in run.plan.inventory.groups() {
-            add(hosts, hosts.len() / 2);
+            add(hosts, room_in(hosts, &out));
         }
         for service in run.plan.program.guarded_services() {
             if run.plan.program.is_pool_membership(service) {
@@ -156,6 +159,13 @@ impl<'a, 'w> Canaries<'a, 'w> {
             group.is_proven |= (is_proof || group.is_paced) && group.hosts.contains(node);
         }
     }
+}
+
+/// How many hosts of a group may go at once: half of it, less those that are out, but at least one.
+pub(super) fn room_in(group: &NodeSet, out: &NodeSet) -> usize {
+    (group.len() / 2)
+        .saturating_sub(out.intersection(group).len())
+        .max(1)
 }
 
 async fn find_cold(run: &Executor<'_>, context: &ExecutionContext, hosts: &NodeSet) -> NodeSet {

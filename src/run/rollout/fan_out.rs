@@ -12,7 +12,9 @@ use crate::check::Origin;
 use crate::check::conventions::ON_CHANGING_BLOCK;
 use crate::evaluate::{Ask, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
-use crate::journal::{CaughtBy, EventKind, FanOut, RunFailure, RunFailureKind, StepResult};
+use crate::journal::{
+    CaughtBy, EventKind, FanOut, GOES_FIRST, RunFailure, RunFailureKind, StepPlace, StepResult,
+};
 use crate::messages;
 use crate::plan::{OnStep, ServiceTarget, Step, StepKind, describe_step, is_take_out, steps_within};
 use crate::run::change::survey;
@@ -115,13 +117,19 @@ impl Executor<'_> {
             return Err(context.fail(RunFailureKind::Failed, message).with_help(help));
         }
         let mode = if on.any { FanOut::Any } else { fan_out_of(&on.mode) };
+        if context.node().is_none() && !context.is_cleanup && on.body.iter().any(Step::acts) {
+            Box::pin(self.without().take_out()).await;
+            if !on.any {
+                self.missed().begin_rollout(on, &all, &nodes);
+            }
+        }
         let left_out = all.difference(&nodes);
         let place = context.place();
         self.record(EventKind::NodesChosen {
             place,
             nodes: nodes.clone(),
             mode,
-            left_out: left_out.clone(),
+            left_out: left_out.difference(&self.plan.inventory.without),
         });
         if nodes.is_empty() {
             if !left_out.is_empty() {
@@ -181,10 +189,15 @@ impl Executor<'_> {
             _ => Some(step),
         });
         let steps: Vec<String> = written.map(|step| describe_step(&step.kind)).collect();
+        let flag = if left_out.is_within(&self.plan.inventory.without) {
+            "--without"
+        } else {
+            "--limit"
+        };
         self.record(EventKind::PassedOver {
             place: context.place(),
             what: steps.join("; "),
-            why: format!("--limit excludes {left_out}"),
+            why: format!("{flag} excludes {left_out}"),
         });
     }
 
@@ -332,7 +345,15 @@ impl Executor<'_> {
             true => self.environment.jump_hosts.borrow().clone(),
             false => NodeSet::default(),
         };
+        let mut first = self.first_hosts(context, on, nodes).into_iter();
         while !left.is_empty() && !tally.is_closed(options) {
+            if let Some(node) = first.next() {
+                left.remove(&node);
+                let batch = NodeSet::from_iter([node]);
+                self.batch(context, on, (nodes, &batch, None), options, tally)
+                    .await;
+                continue;
+            }
             let mut last = self
                 .deferred_nodes(context, &mut order, &left, &tally.done)
                 .await?;
@@ -368,6 +389,37 @@ impl Executor<'_> {
             tally.has_common_failure |= self.command_effects.has_disturbed.get();
         }
         Ok(())
+    }
+
+    /// The hosts that are out and go before the others, one at a time. A resume keeps those of its journal.
+    fn first_hosts(&self, context: &ExecutionContext, on: &OnStep, nodes: &NodeSet) -> Vec<NodeName> {
+        if context.node().is_some() || !on.body.iter().any(Step::acts) {
+            return Vec::new();
+        }
+        let place = context.further(GOES_FIRST).place();
+        if let Some(past) = self
+            .resume
+            .past()
+            .filter(|past| !past.turns(&context.path).is_empty())
+        {
+            let noted = past.aftermath.first_hosts.iter();
+            let noted = noted.filter(|(path, node)| *path == place.path && nodes.contains(node));
+            return noted.map(|(_, node)| node.clone()).collect();
+        }
+        let first = self.left_hosts().first_of(nodes);
+        if first.len() == nodes.len() {
+            return Vec::new();
+        }
+        for node in &first {
+            self.record(EventKind::Note {
+                place: StepPlace {
+                    node: Some(node.clone()),
+                    ..place.clone()
+                },
+                text: format!("{node} is out, so it goes first"),
+            });
+        }
+        first.iter().cloned().collect()
     }
 
     /// The nodes to take next: not those that ought to be last while others are left.

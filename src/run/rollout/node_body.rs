@@ -66,7 +66,8 @@ impl Executor<'_> {
         };
         let changes_host = context.node().is_none() && on.body.iter().any(Step::acts);
         if changes_host && !is_left_out && included.is_ok() {
-            included = self.left_hosts().begin_block(&inner, &node).await;
+            included = self.left_hosts().begin_block(&inner, on, &node).await;
+            self.gate().watch().forget_members(&node);
         }
         let watch = self.gate().host_watch();
         if !self.plan.inventory.installation.services.is_empty() || !on.checked_groups(self.plan).is_empty() {
@@ -88,7 +89,10 @@ impl Executor<'_> {
             (included, _) => (included.map(|()| Value::text("")), false),
         };
         if changes_host && !matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
-            self.left_hosts().end_block(&node).await;
+            if is_outermost && !context.is_cleanup {
+                self.missed().note_done(&node, has_acted);
+                self.left_hosts().end_block(on, &node).await;
+            }
         }
         let is_tolerating = on
             .options

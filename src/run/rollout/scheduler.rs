@@ -110,7 +110,7 @@ impl Executor<'_> {
             queue: Queue {
                 waiting: nodes.clone(),
                 resumed: NodeSet::from_iter(nodes.iter().filter(has_begun).cloned())
-                    .union(&self.left_hosts().recorded().intersection(nodes)),
+                    .union(&self.left_hosts().first_of(nodes)),
                 ..Queue::default()
             },
             turns: turns.collect(),
@@ -143,6 +143,18 @@ impl Executor<'_> {
         let mut there = context.catching();
         (there.path, there.is_kept) = (context.path.comparing(), false);
         there.turn.at_work = queue.busy.clone();
+        let roles: Vec<_> = fleet.roles.iter().map(|(role, _)| role.clone()).collect();
+        self.gate().watch().check_members(&there, &roles).await?;
+        if self.left_hosts().is_rollback() {
+            for role in roles
+                .iter()
+                .filter(|role| self.plan.program.has_specific_budget(&role.service))
+            {
+                let counted = self.gate().count_members(&there, role).await?;
+                let broken = queue.waiting.iter().filter(|node| counted.is_surely_down(node));
+                queue.resumed.insert_all(&broken.cloned().collect());
+            }
+        }
         let left = queue.waiting.union(&queue.busy);
         let last = self
             .deferred_nodes(&there, &mut NodeOrder::new(on, skipped), &left, &done)
@@ -489,6 +501,7 @@ impl Scheduler<'_, '_> {
                     .filter(|it| !names.contains(it)),
             );
         }
+        self.advise_without();
         let lines: Vec<String> = reasons
             .iter()
             .map(|(why, nodes)| format!("{nodes}: {why}"))
@@ -518,6 +531,18 @@ impl Scheduler<'_, '_> {
         self.tally.has_common_failure |=
             self.tally.failures.len() + self.queue.waiting.len() > self.options.tolerating;
         self.tally.failures.push(failure);
+    }
+
+    fn advise_without(&self) {
+        let without = self.executor.without();
+        let waiting = &self.queue.waiting;
+        let out = self.executor.gate().absent().counted();
+        without.advise(&waiting.intersection(&self.silent.union(&out)));
+        for (role, group) in &self.fleet.roles {
+            if !group.intersection(waiting).is_empty() {
+                without.advise(&without.missing_in(role));
+            }
+        }
     }
 
     /// Shows the rows that the finished hosts have given, with their times. The script could not: an `on` that fails or

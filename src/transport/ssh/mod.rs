@@ -140,7 +140,7 @@ impl SshTransport {
     /// Connects to a node whose first command will come soon. If that fails, the command reports why.
     pub(crate) async fn connect(&self, name: &NodeName) {
         let node = self.inventory.node(name.as_str());
-        if self.is_here(name, node) || node.is_some_and(|node| node.login.refusal.is_some()) {
+        if self.is_here(name, node) || self.refusal(name).is_some() {
             return;
         }
         if let Ok(Link::Own(connection)) = self.network.open(&aim(name, node), &[]).await {
@@ -586,9 +586,17 @@ impl Transport for SshTransport {
 }
 
 impl SshTransport {
+    /// Why a node must not be contacted.
+    fn refusal(&self, name: &NodeName) -> Option<String> {
+        if self.inventory.without.contains(name) {
+            return Some("--without leaves it out".to_owned());
+        }
+        self.inventory.node(name.as_str())?.login.refusal.clone()
+    }
+
     async fn carry_out_on(&self, name: &NodeName, request: &Request) -> Result<Outcome, TransportError> {
         let node = self.inventory.node(name.as_str());
-        if let Some(why) = node.and_then(|node| node.login.refusal.clone()) {
+        if let Some(why) = self.refusal(name) {
             return Err(tell(Lost::NotRun(why), name, request.limit));
         }
         if self.is_here(name, node) {

@@ -377,6 +377,7 @@ fn a_run_that_was_taken_up_again_is_told() {
         accepted: Some("-settle = 5m\n+settle = 1m\n".to_owned()),
         texts: None,
         inventory: None,
+        without: Vec::new(),
     }));
     entries.push(Entry::Settled(Settled {
         at_ms,

@@ -42,9 +42,16 @@ stories! {
     balancer_that_stays_away_ends_the_run
     damaged_record_counts_as_out
     declared_service_comes_back_without_a_record
+    deploy_does_without_a_dead_host
     drain_of_a_failed_repair_is_recorded
     dry_run_measures_each_host_as_it_is
     harmless_failure_leaves_no_record
+    host_that_is_out_goes_first
+    host_that_missed_another_job_stays_out
+    killed_run_keeps_its_without
+    last_host_stays_in_the_pool
+    late_failure_leaves_the_pool
+    limit_around_a_host_counts_as_missed
     lock_of_an_old_script_counts
     override_accepts_the_host_of_another_run
     override_continues_beside_the_host
@@ -57,12 +64,17 @@ stories! {
     repeated_run_breaks_no_further_host
     restart_in_an_undo_drains
     resume_after_a_rollback_asks
+    resume_does_without_the_broken_host
     resume_puts_the_repaired_host_back
+    resume_returns_no_host_that_missed_a_run
     run_is_named_after_its_file
     run_repairs_the_broken_host_first
+    run_that_left_nothing_is_not_unfinished
     run_with_nothing_to_do_is_no_success
     run_without_the_lock_returns_no_host
     skipped_host_stays_out
     status_advises_what_cures_the_host
+    taken_out_host_catches_up
     tolerated_host_keeps_its_row
+    unrelated_run_returns_no_host
 }

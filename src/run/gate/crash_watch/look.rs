@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt};
 
+use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind, StepResult};
@@ -13,7 +14,7 @@ use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::gate::host_reading::{self, with_user};
-use crate::syntax::ServiceAction;
+use crate::syntax::{ServiceAction, Test};
 use crate::value::write_duration;
 
 use super::watched::{Subject, Watched};
@@ -30,12 +31,12 @@ const WATCH: Duration = Duration::from_secs(60);
 const FRESH: Duration = Duration::from_secs(3);
 
 /// What a look has shown of one unit.
-struct Sighting {
-    key: (NodeName, String),
-    watched: Watched,
-    health: Health,
+pub(super) struct Sighting {
+    pub key: (NodeName, String),
+    pub watched: Watched,
+    pub health: Health,
     /// For how much longer it must run.
-    time_left: Duration,
+    pub time_left: Duration,
 }
 
 impl CrashWatch<'_, '_> {
@@ -269,10 +270,19 @@ impl CrashWatch<'_, '_> {
         there: &ExecutionContext,
         target: &ServiceTarget,
     ) -> bool {
+        match self.0.plan.program.works_test(&target.service) {
+            Some(test) => self.keeps_failing(there, target, &test).await,
+            None => false,
+        }
+    }
+
+    pub(super) async fn keeps_failing(
+        &self,
+        there: &ExecutionContext,
+        target: &ServiceTarget,
+        test: &Spanned<Test>,
+    ) -> bool {
         let run = self.0;
-        let Some(test) = run.plan.program.works_test(&target.service) else {
-            return false;
-        };
         // The journal shows that the run has gone on.
         if run.is_history(there) {
             return false;
@@ -283,7 +293,7 @@ impl CrashWatch<'_, '_> {
                 run.pause(&there, Duration::from_secs(1)).await;
             }
             run.reading.end();
-            if run.judge(&there, &test).await.is_ok_and(|it| it.holds()) {
+            if run.judge(&there, test).await.is_ok_and(|it| it.holds()) {
                 return false;
             }
         }
@@ -291,7 +301,7 @@ impl CrashWatch<'_, '_> {
     }
 
     /// The failure belongs to the host of the unit, and to the step that has started it there.
-    fn refuse(&self, context: &ExecutionContext, seen: &Sighting) -> Result<(), Interrupt> {
+    pub(super) fn refuse(&self, context: &ExecutionContext, seen: &Sighting) -> Result<(), Interrupt> {
         let (node, Watched { name, place, .. }) = (&seen.key.0, &seen.watched);
         let there = ExecutionContext {
             step: place.step,
@@ -342,7 +352,7 @@ impl CrashWatch<'_, '_> {
     }
 }
 
-fn place_of_look(context: &ExecutionContext, node: &NodeName) -> ExecutionContext {
+pub(super) fn place_of_look(context: &ExecutionContext, node: &NodeName) -> ExecutionContext {
     let mut there = context.catching();
     (there.path, there.is_kept) = (context.path.watching(), false);
     there.frame.place = ExecutionTarget::Node(node.clone());

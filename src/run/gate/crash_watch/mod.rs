@@ -3,10 +3,11 @@
 
 mod canary;
 mod look;
+mod members;
 pub(super) mod watched;
 
 use std::cell::RefMut;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::host_reading::{probe, read, read_host};
@@ -44,16 +45,8 @@ impl CrashWatch<'_, '_> {
     }
 
     /// Changes the units of a host, and forgets those for which `keep` says no.
-    fn retain(&self, node: &NodeName, mut keep: impl FnMut(&mut Watched) -> bool) {
-        let all = &mut self.state().all;
-        let own = all
-            .range((node.clone(), String::new())..)
-            .map(|(key, _)| key.clone());
-        for key in Vec::from_iter(own.take_while(|(at, _)| at == node)) {
-            if !all.get_mut(&key).is_some_and(&mut keep) {
-                all.remove(&key);
-            }
-        }
+    fn retain(&self, node: &NodeName, keep: impl FnMut(&mut Watched) -> bool) {
+        retain_on(&mut self.state().all, node, keep);
     }
 
     fn insert(&self, key: String, watched: Watched) {
@@ -155,6 +148,7 @@ impl CrashWatch<'_, '_> {
         if !self.applies() {
             return;
         }
+        self.state().members.remove(&(node.clone(), target.key()));
         let unit = self
             .0
             .plan
@@ -374,21 +368,41 @@ impl CrashWatch<'_, '_> {
 
     pub fn forget_host(&self, node: &NodeName) {
         self.retain(node, |_| false);
+        self.forget_members(node);
     }
 
     /// The block of a host has ended well, so other hosts may judge what it has left.
     pub fn end_block(&self, context: &ExecutionContext) {
         let Some(node) = context.node() else { return };
-        self.retain(node, |it| {
-            it.is_paused &= !it.place.path.is_in(&context.path);
+        let resume = |watched: &mut Watched| {
+            watched.is_paused &= !watched.place.path.is_in(&context.path);
             true
-        });
+        };
+        self.retain(node, resume);
+        retain_on(&mut self.state().members, node, resume);
     }
 
     /// It has failed, and `tolerating` accepts that.
     pub fn forget_block(&self, context: &ExecutionContext) {
         if let Some(node) = context.node() {
             self.retain(node, |it| !it.place.path.is_in(&context.path));
+            self.forget_members(node);
+        }
+    }
+}
+
+fn retain_on(
+    all: &mut BTreeMap<(NodeName, String), Watched>,
+    node: &NodeName,
+    mut keep: impl FnMut(&mut Watched) -> bool,
+) {
+    let from_host = all
+        .range((node.clone(), String::new())..)
+        .map(|(key, _)| key.clone());
+    let own: Vec<_> = from_host.take_while(|(host, _)| host == node).collect();
+    for key in own {
+        if !all.get_mut(&key).is_some_and(&mut keep) {
+            all.remove(&key);
         }
     }
 }

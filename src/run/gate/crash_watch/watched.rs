@@ -16,6 +16,8 @@ use crate::shell::Ended;
 pub(in crate::run::gate) struct WatchedUnits {
     /// By host, and by the name of the unit or the key of the service.
     pub(super) all: BTreeMap<(NodeName, String), Watched>,
+    /// The members of pools and declared services that have passed their test after a change, by host and key.
+    pub(super) members: BTreeMap<(NodeName, String), Watched>,
     /// The units that commands have stopped, and not started again.
     pub(super) stopped: BTreeSet<(NodeName, String)>,
     /// The units that were running when a command reloaded them.
