@@ -189,6 +189,9 @@ leftovers() {
     if has redis && ask_server CONFIG GET replica-priority 2>/dev/null | sed 1d | grep -vqx 100; then echo "priority $name"; fi
 }
 
+# The hosts that get visitors.
+serving() { pools | sed -n 's,^web/\([^ ]*\) UP.*,\1,p'; }
+
 # The stores that acknowledge a write on this host before any other has it.
 leads() {
     if has redis && ask_server ROLE | grep -qx master; then echo redis; fi

@@ -4,13 +4,15 @@ from dataclasses import dataclass, fields
 from random import Random
 from typing import TypeVar
 
-from .faults import APPLICATIONS, FAULTS, JOBS, KNOWN, RELEASES, REPORTED, SYSTEM_UNITS, USUAL
+from .faults import APPLICATIONS, FAULTS, JOBS, KNOWN, RELEASES, REPORTED, SYSTEM_UNITS, USUAL, WEEKLY
 from .runbook import STYLES, SURROUNDINGS, WAYS, ways_for
 
 Choice = TypeVar("Choice")
 Words = tuple[str, ...]
 STORES = ("etcd", "redis", "patroni")
-PERSONS = ("ctrl-c", "kill", "hang-up", "pause", "until", "repairs", "colleague-resumes", "colleague-works")
+PERSONS = (
+    "ctrl-c", "kill", "hang-up", "pause", "until", "repairs", "colleague-resumes", "colleague-works", "colleague-passes"
+)
 # What the operator does after a command has stopped.
 HABITS = ("resumes", "repeats", "goes-back", "loses-machine")
 # What a person can only do to a run with a journal and several hosts.
@@ -98,7 +100,9 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
     family = pick("family", [["none"]] * 3 + [list(USUAL)] * 3 + [list(RELEASES)] * 4 + [[*KNOWN, *REPORTED]] * 2)
     fault = FAULTS[word("fault", family, tuple(FAULTS))]
     job = word("job", fault.jobs + ("own",) * 4 * (fault.jobs == JOBS), JOBS)
-    application = word("application", [it for it in fault.applications if (it, job) != ("user", "copy")], APPLICATIONS)
+    # A user's unit has no statements.
+    applications = [it for it in fault.applications if it != "user" or job not in ("copy", *WEEKLY)]
+    application = word("application", applications, APPLICATIONS)
 
     ways = ["reboot"] if parts["fault"] == ("lost-link",) else ways_for(application)
     surroundings = Random(f"{seed} surroundings").sample(SURROUNDINGS, pick("depth", [0, 1, 1, 2, 2, 3]))
@@ -127,7 +131,8 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
         # `init` finds the health check of a plain unit itself.
         "health-check": 1 if fault.flaw == "answers-500" and application not in SYSTEM_UNITS else 0.3,
     })
-    traits += pick("stale", [()] * 10 + [("lacks-host",), ("host-gone",)])
+    # With a further host missing, the lock would have no majority.
+    traits += () if fault.stays else pick("stale", [()] * 10 + [("lacks-host",), ("host-gone",)])
     parts.setdefault("traits", traits)
 
     if job == "patch":
@@ -147,6 +152,8 @@ def draw(seed: int, given: dict[str, Words]) -> Night:
         parts.setdefault(name, (pick(name, "0112"), str(pick(name + " delay", range(4)))))
     parts.setdefault("lasts", () if parts["fault"] == ("never-returns",) else pick("lasts", [(), ("25",), ("45",)]))
     persons = [it for it in PERSONS if it not in NEED_A_RUN or job != "take-out"]
+    if fault.stays:
+        persons.remove("repairs")
     word("person", ["none"] * 5 + persons, ("none", *PERSONS))
     # Only a run with packages has a way back, and a colleague needs the journal for a resume.
     habits = [it for it in HABITS if it != "goes-back" or (parts["fault"][0], application) == ("bad-package", "service")]

@@ -1,13 +1,15 @@
 """What can go wrong in a night, and how a person repairs it."""
 from dataclasses import dataclass
 
-JOBS = ("patch", "reboot", "restart", "copy", "rolling", "take-out", "script", "own")
+# The jobs of every week: a template with `if changed`, and a release behind a link.
+WEEKLY = ("template", "release")
+JOBS = ("patch", "reboot", "restart", "copy", "rolling", "take-out", "script", "own", *WEEKLY)
 # How `app` runs.
 APPLICATIONS = ("service", "second-network", "socket", "user")
 SYSTEM_UNITS = APPLICATIONS[:2]
 REBOOTS = ("patch", "reboot")
 RESTARTS_APP = ("patch", "copy", "rolling")
-RELEASING = ("patch", "own", "own", "own")
+RELEASING = ("patch", "own", "own", "own", *WEEKLY)
 RESTARTS_STORES = ("reboot", "restart", "rolling", "script")
 
 
@@ -21,6 +23,8 @@ class Fault:
     where: str = "victim"
     # It strikes at the night's moment. Any other fault is there before the job starts.
     sudden: bool = False
+    # Nobody repairs it before the job has ended well.
+    stays: bool = False
     # It takes its host's members down, so their loss is not quorate's doing.
     takes_down: bool = False
     # Visitors may notice it, whatever quorate does.
@@ -50,7 +54,7 @@ SSH_RULE = "bed network ip rule {} pref 100 ipproto tcp dport 22 blackhole"
 USUAL = {
     "bad-package": Fault(repair="repair_app", where="app", flaw="cannot-start", jobs=("patch",)),
     # The night only corrects the file: quorate must have restored the hosts.
-    "bad-file": Fault(flaw="cannot-start", jobs=("copy",), applications=SYSTEM_UNITS),
+    "bad-file": Fault(flaw="cannot-start", jobs=("copy", *WEEKLY), applications=SYSTEM_UNITS),
     "meddling-package": Fault(updates=("app", "meddler"), jobs=("patch",)),
     "package-lock": Fault(
         f'systemd-run -q --unit=fault python3 -c "{HOLD_LOCK}"', "systemctl stop fault || true", sudden=True, jobs=("patch",)
@@ -60,6 +64,9 @@ USUAL = {
     "cut-off": Fault("bed cut {host}", "bed join {host}", sudden=True, takes_down=True, visible=True),
     # Unlike `dies`, it is always repaired only after the job has ended.
     "never-returns": Fault("bed kill {host}", "bed boot {host}", sudden=True, takes_down=True, visible=True),
+    "dead-all-night": Fault(
+        "bed kill {host}", "bed boot {host}", stays=True, takes_down=True, visible=True, jobs=WEEKLY, needs="haproxy"
+    ),
     "ssh-cut": Fault(SSH_RULE.format("add"), SSH_RULE.format("del"), sudden=True),
 }
 

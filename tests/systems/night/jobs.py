@@ -4,8 +4,8 @@ from pathlib import Path
 
 from .bed import Facts
 from .draw import Night, Words
-from .faults import FAULTS
-from .runbook import write_runbook
+from .faults import FAULTS, WEEKLY
+from .runbook import WEEKLY_RUNBOOKS, write_runbook
 
 EXPAND_AND_RUN = "expand-and-run.sh"
 UNITS = {"redis": "redis-server"}
@@ -38,7 +38,9 @@ def updates(night: Night) -> list[str]:
 
 
 def write_settings(folder: Path, flaw: str) -> None:
-    (folder / "app.conf").write_text("greeting=new\n" + (f"flaw={flaw}\n" if flaw else ""))
+    flaw_line = f"flaw={flaw}\n" if flaw else ""
+    (folder / "app.conf").write_text(f"greeting=new\n{flaw_line}")
+    (folder / "app.conf.j2").write_text("greeting={{ 'NEW' | lower }}\n" + flaw_line)
 
 
 def write_own_runbook(night: Night, folder: Path, words: Words) -> None:
@@ -63,6 +65,11 @@ def steps(night: Night, folder: Path) -> list[list[str]]:
     if job in ("copy", "own"):
         write_settings(folder, FAULTS[night.fault[0]].flaw)
         write_own_runbook(night, folder, night.runbook or ("restart", "statements"))
+    elif job in WEEKLY:
+        write_settings(folder, FAULTS[night.fault[0]].flaw)
+        servers = ",".join(host for host in night.servers if host != unlisted(night))
+        (folder / runbook).write_text(WEEKLY_RUNBOOKS[job].format(servers))
+        runbook += " --set release=2" if job == "release" else ""
     elif night.subject == ("nginx",):
         (folder / runbook).write_text("on pool_nodes serially < restart nginx >\n")
     elif job in ("restart", "script"):
@@ -83,7 +90,7 @@ def undone(night: Night, before: Facts, after: Facts) -> str | None:
         return "it has not rebooted" if before["boot"] == after["boot"] else None
     if job == "rolling":
         return None if "deployed" in after else "the script has not run"
-    if job in ("copy", "own"):
+    if job in ("copy", "own", *WEEKLY):
         return None if after["app.answer"].endswith(" new") else "app runs with its old settings"
     start = f"{UNITS.get(night.subject[0], night.subject[0])}.InvocationID"
     return f"{night.subject[0]} has not restarted" if before[start] == after[start] else None

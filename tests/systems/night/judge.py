@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from .bed import Bed, Facts
 from .draw import Night
+from .faults import FAULTS, WEEKLY
 from .jobs import targets, undone
 from .terminal import Command
 
@@ -18,7 +19,8 @@ LAST_LOOK = 3
 SPREADING = ("late-crash", "quits", "crashes")
 # Words of which a summary must have one in order to name what is left.
 NAMES = {
-    "drain": "pool|drain|is out|taken out", "silence": "silence|is out|taken out", "pause": "pause", "priority": "priority"
+    "drain": "pool|drain|is out|taken out|left out", "silence": "silence|is out|taken out|left out",
+    "pause": "pause", "priority": "priority",
 }
 
 
@@ -62,6 +64,9 @@ class Judge:
         if all(other != host for _, other in self.down):
             self.tell(f"{host} goes down, first {system}")
         others = [other for (name, other), since in self.down.items() if name == system and since <= now]
+        if system == "nginx" and FAULTS[self.night.fault[0]].stays:
+            # The operator does without the dead host, so the pool's budget counts among the others.
+            others = [other for other in others if other != self.struck]
         self.down[system, host] = now + (GRACE if host == self.struck else 0)
         if host == self.struck:
             return
@@ -87,6 +92,20 @@ class Judge:
         for kind, host in sorted({it for host in hosts - {self.struck} for it in self.bed.lines(host, "leftovers")}):
             if not re.search(NAMES[kind], summary, re.IGNORECASE) or (kind != "pause" and host not in expand(summary)):
                 self.fail("leftover", f"a {kind} of {host} is left, and the summary does not name it")
+
+    def check_pool(self, summary: str, is_finished: bool) -> None:
+        """A pool may hold a broken host, or one that lacks a finished release, only if the summary names it."""
+        if not self.night.nginx or self.night.job[0] not in WEEKLY:
+            return
+        for host, _ in self.bed.lines("lb1", "serving"):
+            facts = self.bed.facts(host)
+            # HAProxy takes some seconds to notice a host that is off, and no tool can report a crash that is yet to come.
+            if not facts or host in expand(summary) or float(facts.get("app.crashed", 0)) > self.ended - LAST_LOOK:
+                continue
+            if not facts["app.answer"]:
+                self.fail("pool", f"{host} gets visitors, but its app does not answer")
+            elif is_finished and host in targets(self.night) and (rest := undone(self.night, facts, facts)):
+                self.fail("pool", f"{host} gets visitors, but {rest}")
 
     def check_hosts(self) -> None:
         """After exit code 0. What a fault did to its host is not quorate's doing, but the job must be done there too."""

@@ -47,6 +47,7 @@ class Play:
         self.was_stale = self.is_stale
         self.has_struck, self.is_faulty, self.has_acted = False, False, self.person == "until"
         self.has_slowed_down = False
+        self.is_job_done = False
         # The stores whose leader the fault has hit: their last writes are lost with it.
         self.excused: set[str] = set()
         self.calm = threading.Event()
@@ -82,7 +83,7 @@ class Play:
             steps[0][2:2] = ["--until", time.strftime("%H:%M", time.localtime(time.time() + 70))]
         if self.fault.sudden:
             self.at(self.night.moment, self.strike_and_wait)
-        if self.person not in ("none", "until"):
+        if self.person not in ("none", "until", "colleague-passes"):
             self.at(self.night.cue, self.act)
         for words in steps:
             if words[0] == "host":
@@ -90,10 +91,46 @@ class Play:
             elif not self.see_through(words):
                 return
         self.settle()
+        self.is_job_done = True
+        self.judge.check_pool("", is_finished=True)
+        if self.fault.stays:
+            self.return_dead_host()
         if self.is_faulty and self.fault.flaw:
             self.judge.fail("exit-0", f"the release with the flaw `{self.fault.flaw}` has passed")
         self.judge.check_hosts()
         self.judge.check_leftovers("")
+
+    def return_dead_host(self) -> None:
+        """The host is repaired, and the operator pastes what `put-back` prints."""
+        host = self.night.victim[0]
+        self.judge.check_leftovers(self.current.summary if self.current else "")
+        self.repair()
+        self.pass_by()
+        for _ in range(ROUNDS):
+            command, code = self.type(["quorate", "put-back", host, "--yes"], self.operator)
+            catch_ups = re.findall(r"to catch up: (quorate .*)", command.output)
+            # At a terminal, the operator has read these before the question, and has said no.
+            for line in dict.fromkeys(catch_ups):
+                self.type(shlex.split(line), self.operator)
+            if code == 0 and not catch_ups:
+                self.judge.check_pool("", is_finished=True)
+                return
+        self.judge.fail("advice", f"{host} is still out after {ROUNDS} calls of put-back")
+
+    def pass_by(self) -> None:
+        """A colleague works on another host, and reads nothing."""
+        if self.person != "colleague-passes":
+            return
+        self.has_acted = True
+        before = self.drained()
+        host = next(host for host in self.night.servers if host != self.night.victim[0])
+        self.type(["quorate", "on", host, "--rolling", "--yes", "true"], "colleague", is_aside=True)
+        for returned in sorted(before - self.drained()):
+            self.judge.fail("pool", f"an unrelated run has put {returned} back")
+
+    def drained(self) -> set[str]:
+        leftovers = self.bed.lines("lb1", "leftovers") if self.night.nginx else []
+        return {host for kind, host in leftovers if kind == "drain"}
 
     def see_through(self, words: list[str]) -> bool:
         """Runs a command, and then what its summary advises, until one ends with 0."""
@@ -117,15 +154,17 @@ class Play:
             was_killed = code == -signal.SIGKILL or (was_killed and code in NOTHING_STARTED)
             if not was_killed:
                 self.judge.check_leftovers(summaries)
+                self.judge.check_pool(summaries, is_finished=False)
             goes_back = self.night.habit == ("goes-back",) and self.is_faulty
             if goes_back:
                 self.go_back(command)
             self.repair()
+            self.pass_by()
             if self.night.habit == ("loses-machine",):
                 self.judge.tell("the operator's machine is lost, with its journal")
                 shutil.rmtree(self.folder / self.operator, ignore_errors=True)
             repeats = goes_back or self.night.habit[0] in ("repeats", "loses-machine")
-            words = advice(command, first, code == -signal.SIGKILL, repeats)
+            words = advice(command, first, code == -signal.SIGKILL, repeats, self.fault.stays)
             # The advice for a step whose outcome is unknown is to resume at a terminal.
             self.has_terminal |= code == UNKNOWN_OUTCOME
             if self.has_acted and self.person == "repairs":
@@ -255,6 +294,8 @@ class Play:
 
     def repair(self) -> None:
         """What the operator does between a summary and its advice."""
+        if self.fault.stays and not self.is_job_done:
+            return
         was_faulty = self.is_faulty
         self.repair_fault()
         if was_faulty and self.fault.flaw:
@@ -298,17 +339,19 @@ def one_line(summary: str) -> str:
     return " ".join(summary.replace("│", " ").split())
 
 
-def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) -> list[str]:
-    """The command that a summary offers, with the answers that it asks for. The operator overrides nothing."""
+def advice(command: Command, first: list[str], was_killed: bool, repeats: bool, has_dead_host: bool) -> list[str]:
+    """The command that a summary prints, with the flags that it asks for. The operator overrides nothing."""
     summary = one_line(command.summary)
-    offered = re.findall(r"quorate resume (\d{8}-\S+?)(?=[\s`]|$)", summary)
+    offered = re.findall(r"continue with: (quorate resume .*)", command.summary)
+    if has_dead_host:
+        offered += re.findall(r"other hosts: (quorate resume .*)", command.summary)
     # A command that was killed at once has left no run. A resume that has found one names it.
     was_refused = command.words == ["quorate", "resume"] and command.process.returncode == WRONG_USAGE
     has_no_run = was_refused and not re.search(r"\d{8}-\d{6}-", summary)
     if repeats or has_no_run or "start a new run" in summary:
         words = first
     elif offered:
-        words = ["quorate", "resume", offered[-1]]
+        words = shlex.split(offered[-1])
     elif was_killed and first[1] in ("run", "on", jobs.EXPAND_AND_RUN):
         # There is no summary, so the operator does what the manual says.
         words = ["quorate", "resume"]
@@ -316,6 +359,9 @@ def advice(command: Command, first: list[str], was_killed: bool, repeats: bool) 
         words = first if "quorate run" in summary and "resume" in command.words else command.words
     if "--until" in words:
         words = words[:2] + words[4:]
+    without = re.findall(r"--without (\S+)", f"{shlex.join(command.words)} {summary}")
+    if has_dead_host and without and "--without" not in words and words[:2] != ["quorate", "resume"]:
+        words = [*words, "--without", *shlex.split(without[-1])]
     # Earlier answers still hold.
     earlier = " ".join(command.words) if "resume" in words and "resume" in command.words else ""
     for flag in dict.fromkeys(re.findall(r"--accept-changes|--take-over|--answer [\w-]+=yes", f"{earlier} {summary}")):

@@ -6,6 +6,27 @@ INSTALL = 'run "apt-get -qq update && apt-get -y install app"'
 SCRIPT = 'run "sh /opt/restart-app.sh"'
 USER_MANAGER = "sudo -u shop XDG_RUNTIME_DIR=/run/user/1500 systemctl --user"
 
+# `{}` stands for the hosts.
+WEEKLY_RUNBOOKS = {
+    "template": """\
+on '{}' serially <
+  template app.conf.j2 to /etc/app.conf
+  if changed < restart app >
+>
+""",
+    "release": """\
+param release: string
+
+on '{}' serially <
+  copy "app.conf" to "/srv/app-$release.conf"
+  run "test -L /etc/app.conf || cp /etc/app.conf /srv/app-1.conf"
+  undo < run "ln -sfn /srv/app-1.conf /etc/app.conf" >
+  run "ln -sfn /srv/app-$release.conf /etc/app.conf"
+  restart app
+>
+""",
+}
+
 STYLES = ("statements", "shell")
 # Each way down has its lines in both styles. `member` is the unit of another system on the same hosts.
 WAYS = {

@@ -20,6 +20,8 @@ SCREEN = 40
 
 def answer_to(question: str) -> str | None:
     """A tired operator agrees, and at a failure ends the run in order to look into it."""
+    if name := re.search(r"type the cluster name \(`(.*?)`", question):
+        return name[1]
     answers = (("password", SUDO_PASSWORD), ("`done`", "done"), (r"\bstop\b", "stop"), (r"\by(es)?\b", "yes"))
     for pattern, answer in answers:
         if re.search(pattern, question, re.IGNORECASE):
@@ -62,6 +64,8 @@ class Command:
             elif self.process.poll() is not None:
                 break
             elif self.has_terminal and (answer := answer_to(self.output.rpartition("\n")[2])):
+                # Whoever is shown how to catch up does that first.
+                answer = "no" if "to catch up" in self.output else answer
                 os.write(self.reader, f"{answer}\n".encode())
             self.longest_silence = max(self.longest_silence, time.monotonic() - heard)
         os.close(self.reader)
