@@ -7,23 +7,12 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
-use super::absence::{AbsenceStore, Job};
+use super::absence::AbsenceStore;
 use super::callers::Callers;
+use super::job::Author;
 use crate::inventory::{AbsenceCommand, NodeName, NodeSet};
 use crate::journal::Pausing;
 use crate::transport::{Simulation, Terminal};
-
-/// Who writes the records of a run.
-pub(crate) struct Author {
-    pub run: String,
-    pub job: Job,
-    pub owner: String,
-    pub since: String,
-    /// Without the lock, a run only reads records.
-    pub has_lock: bool,
-    /// For notes that are no part of the journal.
-    pub terminal: Option<Terminal>,
-}
 
 /// Writes the command that repeats a run on one host, if this machine has its journal.
 pub(crate) type CatchUp = Box<dyn Fn(&str, &NodeName) -> Option<String>>;

@@ -38,7 +38,6 @@ use crate::lock::AbsenceBoard;
 use crate::plan::{ServiceTarget, Step, StepKind, is_take_out, leaving_verbs, steps_within};
 use crate::syntax::Arguments;
 use crate::value::Value;
-pub(crate) use job::{COPY_TITLE, Job, ON_NODES_TITLE, ROLLING_TITLE};
 pub(crate) use missed::MISSED;
 use returns::{Returns, blocks_in, blocks_of};
 pub(super) use state::OutState;

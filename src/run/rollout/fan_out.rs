@@ -617,7 +617,10 @@ impl Executor<'_> {
                 let (place, by) = (context.place(), CaughtBy::Tolerated);
                 self.record(EventKind::Caught { place, by, failure });
             }
-            return paused.map_or(Ok(gather(values)), |it| Err(Interrupt::RunFailure(Box::new(it))));
+            return match paused {
+                Some(pause) => Err(Interrupt::RunFailure(Box::new(pause))),
+                None => Ok(gather(values)),
+            };
         }
         let worst = failures.into_iter().max_by_key(|failure| failure.kind);
         Err(worst.map_or(Interrupt::Skipped(String::new()), |worst| {
