@@ -15,7 +15,7 @@ use super::settings::{Setting, SettingError};
 use super::symbol_table::Definition;
 use super::unknown_variables::hint_for_variable;
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::{Inventory, NodeSet};
+use crate::inventory::{Inventory, NodeSet, TypedView};
 use crate::syntax::Variable;
 use crate::value::{Column, Type};
 
@@ -358,6 +358,13 @@ impl Checker<'_, '_> {
             return known.map_or(Type::Any, |(kind, _)| kind.clone());
         }
         if self.inventory.variables.contains_key(&name.node) {
+            if let Some(what) = self.inventory.withheld_constant(&name.node) {
+                self.findings.push(NameError::WithheldConstant {
+                    name: name.node.clone(),
+                    what: what.to_owned(),
+                    at: name.span,
+                });
+            }
             return Type::String;
         }
         if matches!(
@@ -462,6 +469,7 @@ impl Checker<'_, '_> {
                 Type::String
             }
             Type::Node if self.declared.is_foreign(&self.module, self.inventory) => Type::String,
+            Type::Node if TypedView(self.inventory).locked_file().is_some() => Type::String,
             Type::Node => {
                 let help = self
                     .findings

@@ -15,7 +15,7 @@ pub(super) fn check_files(flags: &CheckFlags, color: Color) -> Result<Exit, Stop
         if index == 0 && choice == InventoryChoice::FoundOrSimulated && project.is_simulated() {
             say("no inventory found: checked against the built-in example cluster\n");
         }
-        let problems = match project.check_file(file) {
+        let mut problems = match project.check_file(file) {
             Ok(problems) => problems,
             // The other files are checked all the same.
             Err(error) => {
@@ -24,6 +24,7 @@ pub(super) fn check_files(flags: &CheckFlags, color: Color) -> Result<Exit, Stop
                 continue;
             }
         };
+        project.check_templates(&mut problems);
         if problems.has_errors() && worst == Exit::Done {
             worst = Exit::NotChecked;
         }

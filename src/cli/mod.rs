@@ -48,6 +48,7 @@ use arguments::{Arguments, Color, Command, ReplFlags};
 use exit::{Exit, Stop};
 
 use crate::library::{CLUSTERS, Shipped};
+use crate::project::SecretAccess;
 
 /// The stack of the thread that does the work: scripts nest, and reading, checking and running
 /// recurse into them. Only what is touched is taken from the machine.
@@ -97,6 +98,14 @@ fn carry_out_command_line() -> ExitCode {
     };
     let color = arguments.color;
     crate::inventory::keep_variables_shared();
+    let access = SecretAccess {
+        password_files: arguments.vault_password_file.clone(),
+        only_reads: arguments
+            .command
+            .as_ref()
+            .is_some_and(|command| !command.needs_secrets()),
+    };
+    access.install();
     let done = match &arguments.command {
         Some(command) => carry_out_command(command, color),
         None if repl::is_at_terminal() => repl::open_prompt(&ReplFlags::default(), color),

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop, describe};
 use crate::diagnostic::{Span, Spanned};
-use crate::inventory::plain_name;
+use crate::inventory::{MASK, NodeName, plain_name};
 use crate::messages;
 use crate::syntax::{ArithmeticOperator, Block, Expression, SimpleWord, Statement, Template, Variable};
 use crate::value::{Column, CommandLine, CommandText, Piece, Row, Type, Value};
@@ -321,7 +321,9 @@ impl Context<'_> {
             return self.field(Value::Node(node.clone()), name, at);
         }
         if let Some(text) = self.inventory.variables.get(name) {
-            return Ok(Value::text(text.as_str()));
+            return Ok(self
+                .unknown_secret(None, name)
+                .unwrap_or_else(|| Value::text(text.as_str())));
         }
         Err(EvaluateError::NoSuchName {
             kind: "variable".into(),
@@ -329,6 +331,16 @@ impl Context<'_> {
             at,
         }
         .into())
+    }
+
+    /// The value of a variable that this command has not read. A simulation has to go on with something.
+    fn unknown_secret(&self, node: Option<&NodeName>, name: &str) -> Option<Value> {
+        let what = self.inventory.unknown(node, name)?;
+        Some(if self.inventory.is_simulated {
+            Value::text(MASK)
+        } else {
+            Value::unknown(format!("`{name}` is {what}"))
+        })
     }
 
     fn field(&self, value: Value, field: &str, at: Span) -> Result<Value, Stop> {
@@ -344,6 +356,11 @@ impl Context<'_> {
             Value::Node(node) => match self.inventory.variable(&node, field) {
                 Some(text) => Ok(Value::text(text)),
                 None if field == "name" => Ok(Value::text(node.as_str())),
+                None if field != "address"
+                    && let Some(unknown) = self.unknown_secret(Some(&node), field) =>
+                {
+                    Ok(unknown)
+                }
                 None if self.inventory.variables.contains_key(field) => {
                     Ok(Value::text(self.inventory.variables[field].as_str()))
                 }

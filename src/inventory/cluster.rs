@@ -1,10 +1,10 @@
 use core::net::IpAddr;
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use super::secrets::{KnownSecrets, Marks};
 use super::variables::{Assigned, Layers};
-use super::{Installation, InventoryError, LockSettings, Node, NodeName, NodeSet};
+use super::{AnsibleSettings, Installation, InventoryError, LockSettings, Node, NodeName, NodeSet, Typed};
 use crate::diagnostic::nearest;
 use crate::messages;
 
@@ -45,8 +45,13 @@ pub struct Inventory {
     pub(crate) without: NodeSet,
     pub(super) nodes: Vec<Node>,
     pub(super) layers: Layers,
-    /// The settings of `ansible.cfg` that may matter to a login, and are not used.
-    pub(super) ignored_settings: Vec<String>,
+    pub(crate) ansible: AnsibleSettings,
+    /// The inventory that `hosts` names.
+    pub(crate) imported: Option<String>,
+    /// The groups that modules have added.
+    pub(super) added_groups: BTreeSet<String>,
+    /// The words of the runbook.
+    pub(super) shown_words: BTreeSet<String>,
     pub(super) secret_marks: Marks,
     pub(super) known_secrets: KnownSecrets,
     /// The parameters of a run that would be secret as variables.
@@ -145,7 +150,10 @@ impl Inventory {
             excluded: NodeSet::default(),
             without: NodeSet::default(),
             layers: Layers::of_nodes(&nodes),
-            ignored_settings: Vec::new(),
+            ansible: AnsibleSettings::default(),
+            imported: None,
+            added_groups: BTreeSet::new(),
+            shown_words: BTreeSet::new(),
             secret_marks: Marks::default(),
             known_secrets: KnownSecrets::default(),
             secret_parameters: BTreeMap::new(),
@@ -186,7 +194,10 @@ impl Inventory {
 
     /// Adds a group, unless one has that name.
     pub(crate) fn add_group(&mut self, name: &str, nodes: NodeSet) {
-        self.groups.entry(name.to_owned()).or_insert(nodes);
+        if !self.groups.contains_key(name) {
+            self.groups.insert(name.to_owned(), nodes);
+            self.added_groups.insert(name.to_owned());
+        }
     }
 
     pub(crate) fn groups(&self) -> impl Iterator<Item = (&str, &NodeSet)> {
@@ -250,6 +261,32 @@ impl Inventory {
     /// What the inventory knows of a node under `name`, such as its `rack`.
     pub fn variable(&self, node: &NodeName, name: &str) -> Option<&str> {
         self.layers.text(node, name)
+    }
+
+    /// What a variable is, if it is a secret that this command does without, or may be one.
+    pub(crate) fn unknown(&self, node: Option<&NodeName>, name: &str) -> Option<String> {
+        let name = super::plain_name(name);
+        match (
+            node.and_then(|node| self.layers.get(node, name)),
+            self.layers.typed_constants.get(name),
+        ) {
+            (Some(Assigned::Unknown(what)), _)
+            | (None, Some(Typed::Unknown(what) | Typed::Refused(what))) => Some(what.clone()),
+            (None, None) if node.is_some() && !self.variables.contains_key(name) => self
+                .layers
+                .locked_file
+                .as_ref()
+                .map(|file| format!("perhaps in the vault {file}")),
+            _ => None,
+        }
+    }
+
+    /// What a constant is, if it is a secret that cannot be read.
+    pub(crate) fn withheld_constant(&self, name: &str) -> Option<&str> {
+        match self.layers.typed_constants.get(name)? {
+            Typed::Refused(what) => Some(what),
+            _ => None,
+        }
     }
 
     /// Whether any of its hosts come from one of Ansible's formats.

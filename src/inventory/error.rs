@@ -71,6 +71,11 @@ pub enum InventoryError {
         at: SourceSpan,
     },
 
+    /// Ansible's configuration cannot be read, or has a setting that is not supported.
+    #[error("{0}")]
+    #[diagnostic(code(inventory::configuration))]
+    Configuration(String),
+
     /// A file or folder cannot be read.
     #[error("`{path}` cannot be read: {why}")]
     #[diagnostic(code(inventory::not_read))]
@@ -274,4 +279,18 @@ pub enum InventoryError {
         #[label("here")]
         at: Option<SourceSpan>,
     },
+}
+
+impl InventoryError {
+    /// With its file and line, for a message that has no room to quote the file.
+    pub(crate) fn in_one_line(&self) -> String {
+        match self {
+            InventoryError::Refused { why, file, at, .. } => {
+                let before = file.inner().get(..at.offset()).unwrap_or_default();
+                format!("{}:{}: {why}", file.name(), before.matches('\n').count() + 1)
+            }
+            InventoryError::NotRead { help: Some(help), .. } => format!("{self}; {help}"),
+            other => other.to_string(),
+        }
+    }
 }

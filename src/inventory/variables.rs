@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{Node, NodeName};
+use indexmap::IndexMap;
+
+use super::{Node, NodeName, Typed};
 
 static FILLS_NODES: AtomicBool = AtomicBool::new(true);
 
@@ -14,9 +16,6 @@ static FILLS_NODES: AtomicBool = AtomicBool::new(true);
 pub(crate) fn keep_variables_shared() {
     FILLS_NODES.store(false, Ordering::Relaxed);
 }
-
-/// The name under which a layer has the path of an encrypted file that was left out. No file can set such a name.
-pub(super) const UNREAD_VAULT: &str = "ansible_ unread file";
 
 /// Ends the name that gives a variable as its file writes it. No runbook can write such a name.
 const AS_WRITTEN: &str = " as written";
@@ -37,6 +36,8 @@ pub(super) enum Assigned {
     Text(String),
     /// Only another tool can read it; the text says what it is.
     Withheld(String),
+    /// A secret that this command does without; the text says what it is.
+    Unknown(String),
     /// A null, which hides the value of a lower layer.
     Nothing,
 }
@@ -52,8 +53,8 @@ pub(super) struct Layer {
     pub system: Option<String>,
     /// Numbers that the file writes in other digits, by their [`written_name`].
     pub spellings: BTreeMap<String, String>,
-    /// As JSON, for templates: each value that is no plain text, and those that begin with `ansible_`.
-    pub typed: BTreeMap<String, String>,
+    /// For templates: each value that is no plain text, and those that begin with `ansible_`.
+    pub typed: BTreeMap<String, Typed>,
 }
 
 impl Layer {
@@ -78,12 +79,16 @@ pub(super) struct Layers {
     withheld: BTreeSet<String>,
     /// For the [`written_name`] of each number that some node has in other digits: a spelling and its value.
     pub respelled: BTreeMap<String, (String, String)>,
-    /// The constants that are no text, as JSON.
-    pub typed_constants: BTreeMap<String, String>,
+    /// The constants that are no plain text.
+    pub typed_constants: BTreeMap<String, Typed>,
     /// The constants to which a `[variables.GROUP]` gives another value.
     pub overridden: BTreeSet<String>,
     /// The hosts of each group of an Ansible inventory, in its order.
-    pub listed: BTreeMap<String, Vec<NodeName>>,
+    pub listed: IndexMap<String, Vec<NodeName>>,
+    /// Its hosts, in the order in which it first names them.
+    pub first_named: Vec<NodeName>,
+    /// A vault that this command does without.
+    pub locked_file: Option<String>,
     /// Whether the nodes have their own copies.
     is_copied: bool,
 }
@@ -156,7 +161,7 @@ impl Layers {
         for (number, layer) in self.layers.iter().enumerate() {
             for (name, value) in &layer.values {
                 let names = match value {
-                    Assigned::Text(_) => &mut readable,
+                    Assigned::Text(_) | Assigned::Unknown(_) => &mut readable,
                     Assigned::Withheld(_) => &mut withheld,
                     Assigned::Nothing => continue,
                 };
@@ -188,7 +193,9 @@ impl Layers {
             for (name, value) in merged {
                 match value {
                     Assigned::Text(text) => node.variables.insert(name.clone(), text.clone()),
-                    Assigned::Withheld(what) => node.withheld.insert(name.clone(), what.clone()),
+                    Assigned::Withheld(what) | Assigned::Unknown(what) => {
+                        node.withheld.insert(name.clone(), what.clone())
+                    }
                     Assigned::Nothing => None,
                 };
             }

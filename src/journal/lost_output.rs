@@ -8,6 +8,7 @@ use super::masking::{LostOutput, ask_for_old_value};
 use super::row::{Row, What};
 use super::{RunFailure, RunFailureKind};
 use crate::diagnostic::Span;
+use crate::inventory::{LOST_SECRET, MASK, is_learned};
 use crate::transport::{Outcome, Request, Transport, TransportError};
 
 #[derive(Default)]
@@ -54,7 +55,13 @@ impl OutputRecovery {
             }
             _ => "it is not safe to run the command again".to_owned(),
         };
-        let (command, origin) = (&request.command, &lost.origin);
+        // The steps that the run has taken with this secret are replayed all the same. A new one is refused.
+        if is_learned(&lost.origin) && request.command.prints_secret.is_some() {
+            let output = recorded.output.replace(MASK, LOST_SECRET);
+            return Ok(Outcome { output, ..recorded });
+        }
+        let command = &request.command;
+        let origin = &lost.origin;
         self.refusal.borrow_mut().get_or_insert(RunFailure {
             kind: RunFailureKind::Unknown,
             message: format!(

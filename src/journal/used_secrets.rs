@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::JournalError;
 use super::masking::{MASKS, Masks, MovedSecrets, checksum, masks_of, parameter_pointer};
 use super::store::{Journal, describe};
-use crate::inventory::Inventory;
+use crate::inventory::{Inventory, is_learned};
 
 /// The masks in one text of a run.
 struct UsedSecret {
@@ -36,7 +36,10 @@ impl UsedSecrets {
     /// The places of those that have another value now, or none. Entries before `first` do not count.
     pub fn changed(&self, inventory: &Inventory, first: usize) -> BTreeSet<&str> {
         let moved = self.moved(inventory);
-        let used = self.0.iter().filter(|it| it.entry >= first);
+        let used = self
+            .0
+            .iter()
+            .filter(|it| it.entry >= first && !is_learned(it.masks.origin()));
         let changed = used.filter(|it| moved.find(&it.masks, inventory.secrets()).is_none());
         changed.map(|it| it.masks.origin()).collect()
     }

@@ -5,12 +5,20 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::inventory::{Role, Unread, VariableFile};
+
 /// Reads each file once, so that all hosts get the same bytes.
-pub trait LocalFiles: fmt::Debug + Send + Sync {
+pub(crate) trait LocalFiles: fmt::Debug + Send + Sync {
     fn is_folder(&self, path: &Path) -> bool;
 
     /// The text of a template, or of a file that it includes.
     fn text(&self, path: &Path) -> io::Result<Arc<LocalText>>;
+
+    fn decrypt(&self, vault: &str) -> Result<String, Unread>;
+
+    fn role(&self, folder: &Path) -> Result<Arc<Role>, String>;
+
+    fn variables(&self, path: &Path) -> Result<Arc<VariableFile>, String>;
 
     /// Describes the source of a `copy`. Its bytes are read again when they are sent, so this fails if they have changed.
     fn source(&self, path: &Path) -> Result<Arc<Source>, String>;
@@ -62,6 +70,10 @@ impl Source {
 #[derive(Debug)]
 pub(crate) struct NoFiles;
 
+fn not_here(path: &Path) -> String {
+    format!("{} cannot be read here", path.display())
+}
+
 impl LocalFiles for NoFiles {
     fn is_folder(&self, _: &Path) -> bool {
         false
@@ -71,8 +83,20 @@ impl LocalFiles for NoFiles {
         Err(io::ErrorKind::NotFound.into())
     }
 
+    fn decrypt(&self, _: &str) -> Result<String, Unread> {
+        Err(Unread::Unknown("encrypted".to_owned()))
+    }
+
+    fn role(&self, folder: &Path) -> Result<Arc<Role>, String> {
+        Err(not_here(folder))
+    }
+
+    fn variables(&self, path: &Path) -> Result<Arc<VariableFile>, String> {
+        Err(not_here(path))
+    }
+
     fn source(&self, path: &Path) -> Result<Arc<Source>, String> {
-        Err(format!("{} cannot be read here", path.display()))
+        Err(not_here(path))
     }
 
     fn stamp(&self, _: &Path) -> Option<String> {

@@ -47,9 +47,11 @@ pub(crate) use host::{
     AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostState, READS_HOST,
     RestartedUnit, Watch,
 };
-pub(crate) use jinja::{RenderError, Rendering, render};
-pub(crate) use local_files::NoFiles;
-pub use local_files::{LocalFiles, LocalText, Source};
+pub(crate) use jinja::{
+    FACTS_COMMAND, Facts, HostFacts, RenderError, Rendering, RunbookValue, Sources, expand_variable, render,
+};
+pub(crate) use local_files::{LocalFiles, LocalText, NoFiles, Source};
+
 pub(crate) use lock::{
     LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file,
 };

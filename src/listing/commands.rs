@@ -8,6 +8,7 @@ use super::quoting::{expand_marks, mark, mark_quoted, mark_text, mark_words, quo
 use super::walk::Walker;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
+use crate::library::Facts;
 use crate::plan::resolve::{Command, Scope};
 use crate::syntax::{Arguments, CommandCall, Expression, TemplatePart};
 use crate::value::{CommandLine, Shell, Type, Value, name_command, quote};
@@ -198,11 +199,9 @@ impl Walker<'_> {
 
     /// The lines for a `template`. `scope` is that of the verb's body.
     pub fn write_template(&mut self, caller: &Scope, scope: &Scope) -> Vec<Item> {
-        let has_secret = |text: &String| self.plan.secrets().any(|it| text.contains(it.reveal()));
-        let text = crate::plan::render_template(self.plan, &caller.frame, &scope.frame)
-            .text
-            .ok();
-        match text.filter(|it| !self.plan.inventory.secrets().occur_in(it) && !has_secret(it)) {
+        let rendering = crate::plan::render_template(self.plan, &caller.frame, &scope.frame, &Facts::new());
+        let is_public = |text: &String| !rendering.is_secret && !self.plan.inventory.secrets().occur_in(text);
+        match rendering.text.ok().filter(is_public) {
             Some(text) => {
                 // On one line, no part of the text can end a comment or the listing.
                 let line = text.replace('\\', "\\\\").replace('\n', "\\n");

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::resolve::{Part, Resolved, Scope};
-use super::{Plan, Step, StepKind};
+use super::{Plan, Step, StepKind, steps_within};
 use crate::check::Origin;
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
-use crate::library::{RenderError, Rendering, render};
+use crate::inventory::NodeSet;
+use crate::library::{Facts, RenderError, Rendering, RunbookValue, Sources, render};
 use crate::value::Value;
 
 /// A `copy` or `template` on one host.
@@ -37,6 +38,16 @@ impl Plan {
         let is_own = !self.program.origin(step.span).is_standard() && self.program.is_users_text(step.span);
         let saves_output = call.named.iter().any(|(name, _)| name.node == "output-file");
         saves_output || (call.acts && is_here && is_own)
+    }
+
+    /// Whether a variable is a parameter, or a `let` at the top of the runbook that no block has again.
+    fn holds_for_all_hosts(&self, name: &str, value: &Value) -> bool {
+        let sets = |step: &&Step| matches!(&step.kind, StepKind::Let { name: known, .. } if known == name);
+        let at_top = self.steps.iter().filter(sets).count();
+        self.arguments
+            .iter()
+            .any(|(known, given)| known == name && given == value)
+            || (at_top > 0 && at_top == steps_within(&self.steps).filter(sets).count())
     }
 
     fn sends_file(&self, step: &Step) -> bool {
@@ -86,42 +97,68 @@ fn visit<'r, 'p>(steps: &'r [Resolved<'p>], enters: &mut impl FnMut(&'r Resolved
 }
 
 /// The text of a `template` that is called in `caller`, and has its arguments in `inner`.
-pub(crate) fn render_template(plan: &Plan, caller: &Frame, inner: &Frame) -> Rendering {
-    let (Some(node), Some(Value::Path(file))) = (caller.place.node(), inner.scope.get("file")) else {
-        let why = "the template needs a file and a node".to_owned();
-        return Rendering {
-            text: Err(RenderError::Unmeasured(why)),
-            files: Vec::new(),
-        };
+pub(crate) fn render_template(plan: &Plan, caller: &Frame, inner: &Frame, facts: &Facts) -> Rendering {
+    let argument = |name: &str| inner.scope.get(name).filter(|value| value.unsure().is_none());
+    let (Some(node), Some(Value::Path(file)), Some(vars)) =
+        (caller.place.node(), argument("file"), argument("vars"))
+    else {
+        return Rendering::failed(RenderError::Unmeasured(
+            "the template needs its files and a node".to_owned(),
+        ));
     };
-    render(
-        file,
-        &plan.files,
-        &plan.inventory,
+    let vars: Vec<PathBuf> = vars.flat_texts().into_iter().map(PathBuf::from).collect();
+    let values = caller
+        .scope
+        .variables()
+        .into_iter()
+        .map(|(name, value)| RunbookValue {
+            name,
+            value,
+            is_shared: plan.holds_for_all_hosts(name, value),
+        });
+    let sources = Sources {
+        inventory: &plan.inventory,
         node,
-        &caller.scope.variables(),
-    )
+        values: &values.collect::<Vec<_>>(),
+        facts,
+    };
+    render(file, &vars, &*plan.files, sources)
+}
+
+/// What comes of rendering the templates of a plan ahead.
+#[derive(Clone, Default)]
+pub(crate) struct TemplateCheck {
+    pub fault: Option<(Span, RenderError)>,
+    /// With the facts of these hosts, more can be rendered.
+    pub wanted_facts: NodeSet,
 }
 
 /// Renders each template for each host, as far as that needs no measured value.
 pub(crate) fn find_template_fault<'p>(
     plan: &'p Plan,
+    facts: &Facts,
     resolve: impl FnOnce() -> Vec<Resolved<'p>>,
-) -> Option<(Span, RenderError)> {
+) -> TemplateCheck {
+    let mut check = TemplateCheck::default();
     if !plan.all_steps().any(|step| plan.renders(step)) {
-        return None;
+        return check;
     }
     let steps = resolve();
-    let mut templates = plan.sendings(&steps);
-    templates.retain(|sending| sending.is_template);
-    templates.iter().find_map(|sending| {
+    for sending in plan.sendings(&steps).iter().filter(|sending| sending.is_template) {
         let Sending { resolved, inner, .. } = sending;
-        match render_template(plan, &resolved.scope.frame, &inner.frame).text {
-            Ok(_) | Err(RenderError::Unmeasured(_)) => None,
-            Err(RenderError::Unreadable(_)) if sending.may_be_written => None,
-            Err(error) => Some((resolved.step.span, error)),
+        match render_template(plan, &resolved.scope.frame, &inner.frame, facts).text {
+            Ok(_) | Err(RenderError::Unmeasured(_)) => {}
+            Err(RenderError::Unreadable(_)) if sending.may_be_written => {}
+            Err(RenderError::LacksFacts(_, hosts)) => {
+                check.wanted_facts = check.wanted_facts.with_all(&hosts)
+            }
+            Err(error) => {
+                check.fault = Some((resolved.step.span, error));
+                break;
+            }
         }
-    })
+    }
+    check
 }
 
 /// The checksums of the files that a plan sends, unless an earlier step may write them. A run of that plan then sends
@@ -146,7 +183,7 @@ pub(crate) fn checksum_files<'p>(
         let file = Path::new(&**file);
         if sending.is_template {
             // Of a host that only the run can name, the includes are not known.
-            let mut files = render_template(plan, &resolved.scope.frame, &inner.frame).files;
+            let mut files = render_template(plan, &resolved.scope.frame, &inner.frame, &Facts::new()).files;
             files.push(file.to_owned());
             for file in files {
                 if let Ok(text) = plan.files.text(&file) {

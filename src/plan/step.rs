@@ -32,7 +32,7 @@ pub struct Plan {
     /// How many steps the operator has written, verbs laid out. All other steps are numbered from here on.
     pub step_count: u32,
     /// The files of this machine; whoever knows the machine puts them in.
-    pub files: Arc<dyn LocalFiles>,
+    pub(crate) files: Arc<dyn LocalFiles>,
 }
 
 /// The first step that acts, and whether any takes a member away outside an outage.

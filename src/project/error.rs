@@ -201,3 +201,15 @@ pub(super) struct MisplacedSystem {
     pub key: String,
     pub system: String,
 }
+
+/// A template that a run would refuse.
+#[derive(Debug, Error, Diagnostic)]
+#[error("{why}")]
+#[diagnostic(code(check::faulty_template))]
+pub(super) struct FaultyTemplate {
+    pub why: String,
+    #[help]
+    pub help: Option<&'static str>,
+    #[label("rendered here")]
+    pub at: crate::diagnostic::Span,
+}

@@ -7,6 +7,7 @@ use super::one_run::declare_for_one_run;
 use super::options::{Chosen, InventoryChoice, choose_inventory};
 use super::other_names::complete_cluster;
 use super::read::read_runbook;
+use super::surroundings::Machine;
 use super::unguarded::warn_of_misplaced_systems;
 use super::{ProjectError, read};
 use crate::check::{Program, Reading, read_scripts};
@@ -20,6 +21,7 @@ use crate::run::RunEnvironment;
 use crate::simulator::Shape;
 use crate::syntax::report_unread_blocks;
 use crate::syntax::{format_page, format_script, is_page, parse_page, parse_script};
+use crate::transport::ReadOnce;
 use crate::value::{Type, Value};
 
 /// Most problems that are drawn at once.
@@ -140,6 +142,7 @@ impl Project {
         name: &str,
         text: &str,
     ) -> Result<Problems, ProjectError> {
+        self.inventory.note_runbook(text);
         let implied = self.implied_modules()?;
         let folder = path.parent().unwrap_or(Path::new(""));
         Ok(self.check(name, text, folder, &implied))
@@ -490,8 +493,11 @@ fn draw_problems(problems: &Problems, sources: &SourceMap, style: Style) -> Stri
 
 /// Lets a plan look at the files of this machine.
 pub(crate) fn with_local_files(plan: Plan) -> Plan {
+    let machine = Machine {
+        is_simulated: plan.inventory.is_simulated,
+    };
     Plan {
-        files: Arc::new(crate::transport::ReadOnce::default()),
+        files: Arc::new(ReadOnce::new(machine)),
         ..plan
     }
 }

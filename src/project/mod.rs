@@ -16,10 +16,12 @@ mod other_names;
 mod overrides;
 mod parameters;
 pub(crate) mod read;
+mod secret_access;
 mod skipped;
 pub(crate) mod standard;
 mod surroundings;
 mod systems;
+mod templates;
 #[cfg(test)]
 mod tests;
 pub(crate) mod unguarded;
@@ -37,3 +39,4 @@ pub(crate) use overrides::check_overrides;
 pub use overrides::{drop_overridden, read_overrides};
 pub(crate) use parameters::{ask_for_value, missing_parameters};
 pub(crate) use read::read_text;
+pub(crate) use secret_access::SecretAccess;

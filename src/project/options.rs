@@ -4,7 +4,9 @@ use super::ProjectError;
 use super::ansible_config::AnsibleConfig;
 use super::read::{or_shipped, read_text};
 use super::surroundings::Machine;
-use crate::inventory::{Inventory, NodeName, NodeSet, read_inventory, read_inventory_at};
+use crate::inventory::{
+    AnsibleSettings, Inventory, NodeName, NodeSet, Surroundings, Typed, read_inventory, read_inventory_at,
+};
 use crate::library::CLUSTERS;
 use crate::simulator::{Shape, ShapeError};
 
@@ -24,7 +26,7 @@ pub enum InventoryChoice {
     Hosts(NodeSet),
     /// Two clusters (`-i FILE --sim FILE`), which is refused.
     Two,
-    /// `$QUORATE_INVENTORY`, `./cluster.toml`, the machine's own, or that of `ansible.cfg`.
+    /// `$QUORATE_INVENTORY`, `./cluster.toml`, the machine's own, or that of Ansible's configuration.
     Found,
     /// The same; if there is none, the simulated cluster.
     FoundOrSimulated,
@@ -46,6 +48,7 @@ pub(crate) struct Chosen {
 ///
 /// [`ProjectError`] when there is none, or it cannot be read or understood.
 pub(crate) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, ProjectError> {
+    let mut is_own_choice = false;
     let file = match choice {
         InventoryChoice::File(path) => Some(path.clone()),
         InventoryChoice::Simulated(shape) => return simulate(shape.as_deref()),
@@ -64,7 +67,10 @@ pub(crate) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, Proje
             return Err(ProjectError::Given(why.to_owned()));
         }
         InventoryChoice::Found | InventoryChoice::FoundOrSimulated => match find_own_inventory() {
-            Some(file) => Some(file),
+            Some(file) => {
+                is_own_choice = true;
+                Some(file)
+            }
             None => find_ansible_inventory()?,
         },
     };
@@ -76,7 +82,10 @@ pub(crate) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, Proje
             }),
         };
     };
-    let inventory = read_file(&path)?;
+    let inventory = read_file(&path, false)?;
+    if is_own_choice {
+        refuse_other_hosts(&path, &inventory)?;
+    }
     Ok(Chosen {
         inventory,
         file: Some(path),
@@ -85,7 +94,7 @@ pub(crate) fn choose_inventory(choice: &InventoryChoice) -> Result<Chosen, Proje
 }
 
 fn simulate_file(path: &Path) -> Result<Chosen, ProjectError> {
-    let mut inventory = read_file(path)?;
+    let mut inventory = read_file(path, true)?;
     let shape = Shape::of_inventory(&inventory).map_err(not_simulated)?;
     inventory.is_simulated = true;
     Ok(Chosen {
@@ -100,7 +109,7 @@ pub(crate) fn not_simulated(error: ShapeError) -> ProjectError {
 }
 
 /// Reads the inventory at `path`, in whatever format it is.
-fn read_file(path: &Path) -> Result<Inventory, ProjectError> {
+fn read_file(path: &Path, is_simulated: bool) -> Result<Inventory, ProjectError> {
     let is_there = path.exists();
     let written = path.to_str().filter(|path| is_there && *path != "-");
     let Some(written) = written else {
@@ -108,13 +117,46 @@ fn read_file(path: &Path) -> Result<Inventory, ProjectError> {
         let (name, text) = read_text(path)?;
         return Ok(read_inventory(&name, &text)?);
     };
-    let mut inventory = read_inventory_at(written, &Machine)?;
-    if inventory.is_from_ansible()
-        && let Some(config) = AnsibleConfig::find()?
-    {
-        config.apply_to(&mut inventory)?;
-    }
+    let machine = Machine { is_simulated };
+    let mut inventory = read_inventory_at(written, &machine)?;
+    // To an inventory that is not Ansible's, its configuration matters only in templates.
+    inventory.ansible = machine.ansible().unwrap_or_else(|error| AnsibleSettings {
+        managed: Some(Typed::Refused(format!("unknown: {error}"))),
+        ..AnsibleSettings::default()
+    });
     Ok(inventory)
+}
+
+/// Whoever has pointed Ansible at staging does not expect quorate to find production.
+fn refuse_other_hosts(found: &Path, inventory: &Inventory) -> Result<(), ProjectError> {
+    let Some((variable, named)) = AnsibleConfig::inventory_of_environment()? else {
+        return Ok(());
+    };
+    let is_named = |path: &Path| {
+        path.canonicalize()
+            .is_ok_and(|path| named.canonicalize().is_ok_and(|named| named == path))
+    };
+    if is_named(found)
+        || inventory
+            .imported
+            .as_ref()
+            .is_some_and(|path| is_named(Path::new(path)))
+    {
+        return Ok(());
+    }
+    let hosts = |inventory: &Inventory| -> Vec<(NodeName, String)> {
+        let names = inventory.nodes().map(|node| &node.name);
+        names
+            .map(|name| (name.clone(), inventory.address(name).to_owned()))
+            .collect()
+    };
+    if hosts(&read_file(&named, true)?) == hosts(inventory) {
+        return Ok(());
+    }
+    let [found, named] = [found, &named].map(Path::display);
+    Err(ProjectError::Given(format!(
+        "{variable} names other hosts than {found}; choose with `-i {found}` or `-i {named}`"
+    )))
 }
 
 pub(crate) fn find_inventory() -> Option<PathBuf> {
@@ -122,7 +164,7 @@ pub(crate) fn find_inventory() -> Option<PathBuf> {
 }
 
 fn find_ansible_inventory() -> Result<Option<PathBuf>, ProjectError> {
-    AnsibleConfig::find()?.map_or(Ok(None), |it| it.inventory())
+    AnsibleConfig::find()?.inventory()
 }
 
 fn find_own_inventory() -> Option<PathBuf> {

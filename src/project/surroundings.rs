@@ -5,9 +5,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::ProjectError;
+use super::ansible_config::AnsibleConfig;
 use super::read::{describe_failure, read_text};
+use super::secret_access::{open_vault, read_variable};
 use crate::diagnostic::text::end_lines_with_feeds;
-use crate::inventory::{Found, InventoryError, Surroundings};
+use crate::inventory::{
+    AnsibleSettings, Found, Inventory, InventoryError, NodeName, SecretSource, Surroundings, Unread, Vault,
+};
+use crate::library::expand_variable;
 use crate::messages;
 use crate::transport::process::{Failure, Limit, capture_process};
 use crate::value::{quote, write_duration};
@@ -24,7 +29,11 @@ const MOST_BYTES: usize = 64 << 20;
 const NO_PROGRAM: &str = "an inventory script must start with a line such as #!/usr/bin/env python3; if this file is not a script, remove its execute permission";
 
 /// The files and programs of this machine, for the readers of inventories.
-pub(super) struct Machine;
+#[derive(Debug)]
+pub(super) struct Machine {
+    /// Whether what is read is for a simulation, which needs no secrets.
+    pub is_simulated: bool,
+}
 
 impl Surroundings for Machine {
     fn look(&self, path: &str) -> Result<Found, InventoryError> {
@@ -104,6 +113,23 @@ impl Surroundings for Machine {
             why,
             (!said.is_empty()).then(|| format!("it printed: {said}")),
         ))
+    }
+
+    fn ansible(&self) -> Result<AnsibleSettings, InventoryError> {
+        let settings = AnsibleConfig::find().and_then(|config| config.settings());
+        settings.map_err(|error| InventoryError::Configuration(error.to_string()))
+    }
+
+    fn open_vault(&self, vault: &Vault) -> Result<Vec<u8>, Unread> {
+        open_vault(vault, self.is_simulated)
+    }
+
+    fn secret(&self, source: &SecretSource) -> Result<String, Unread> {
+        read_variable(source, self.is_simulated)
+    }
+
+    fn expand(&self, inventory: &Inventory, node: &NodeName, name: &str) -> Result<String, String> {
+        expand_variable(inventory, node, name)
     }
 }
 

@@ -20,7 +20,7 @@ pub(crate) fn suggested_systems(
     })
 }
 
-/// The suggested systems that a run can try to measure: the inventory has all their groups.
+/// The suggested systems that a run can try to measure: the inventory has all their groups, and a host in them.
 pub(super) fn measurable_systems(inventory: &Inventory) -> impl Iterator<Item = &'static str> {
     stdlib_names()
         .filter(|_| !inventory.is_simulated)
@@ -29,7 +29,11 @@ pub(super) fn measurable_systems(inventory: &Inventory) -> impl Iterator<Item = 
             !groups.is_empty()
                 && groups
                     .iter()
-                    .all(|names| names.iter().any(|it| inventory.group(it).is_some()))
+                    .all(|names| names.iter().any(|name| inventory.group(name).is_some()))
+                && groups
+                    .iter()
+                    .flatten()
+                    .any(|name| inventory.group(name).is_some_and(|nodes| !nodes.is_empty()))
         })
 }
 

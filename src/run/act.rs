@@ -293,7 +293,7 @@ impl Executor<'_> {
         }
         // The simulated machine describes the source of a `copy`. It reads a rendered text instead, after a first line.
         if let (Some(rendered), ExecutionTarget::Local) = (&context.rendered, &context.frame.place) {
-            act.input = Some(Secret::new(format!("rendered\n{}", rendered.reveal())).into());
+            act.input = Some(Secret::new(format!("rendered\n{}", rendered.text.reveal())).into());
         }
         if call.has_local_file() {
             Box::pin(self.attach_files(context, call, &mut act)).await?;
@@ -417,7 +417,7 @@ impl Executor<'_> {
         let request = Request {
             as_root: act.command.runs_as_root(context.as_root && node.is_some()),
             node,
-            command: act.command.clone(),
+            command: context.sending(&act.command),
             input: act.input.clone(),
             output_file: act.output_file.clone(),
             limit: act.limit.or(self.options.timeout).unwrap_or(ACT_LIMIT),
@@ -533,6 +533,16 @@ impl Executor<'_> {
 
     /// Shows what an act would change, where that can be shown.
     async fn preview(&self, context: &ExecutionContext, act: &Act, preview: &CommandLine) {
+        if context
+            .rendered
+            .as_ref()
+            .is_some_and(|rendered| rendered.is_secret)
+        {
+            return self.record(EventKind::Note {
+                place: context.place(),
+                text: "the difference is not shown, since the template reads a secret".to_owned(),
+            });
+        }
         let mut preview = preview.clone();
         preview.transfer.clone_from(&act.command.transfer);
         if act

@@ -52,11 +52,18 @@ impl Executor<'_> {
         // Until a `copy` has sent its file, a resume looks at both sides again: either may have been repaired.
         let is_of_copy = self.plan.program.origin(context.span) == Origin::FILES
             && context.frame.scope.get("target").is_some();
-        let inner = if first.is_some() || is_of_copy {
+        let mut inner = if first.is_some() || is_of_copy {
             self.watching(context, value)
         } else {
             self.watching(&context.keeping_replies(), value)
         };
+        let secrets = self.plan.inventory.secrets();
+        let is_secret = !self.is_simulation()
+            && !self.plan.program.origin(context.span).is_standard()
+            && secrets.is_secret_name(name);
+        if is_secret {
+            inner.secret_name = Some(name.into());
+        }
         let found = match source {
             Some(source) => {
                 let flowing = self.scoped_in((context, cleanups), inner.clone(), source).await;
@@ -70,6 +77,12 @@ impl Executor<'_> {
         let found = self.assumptions().value_or_assume(&inner, value, found)?;
         if inner.is_assumed() {
             *context = context.with_assumed(name, &inner);
+        }
+        if is_secret && matches!(found, Value::Text(_) | Value::List(_)) {
+            found
+                .flat_texts()
+                .iter()
+                .for_each(|text| secrets.learn_parts(name, text));
         }
         let shown = found.to_string();
         if let Some(first) = first {

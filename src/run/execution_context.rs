@@ -1,6 +1,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::overlap::NextWait;
@@ -14,10 +15,20 @@ use crate::library::RenderError;
 use crate::plan::{ServiceTarget, Step, StepId};
 use crate::syntax::{Tree, Variable, find_all};
 use crate::transport::StepPath;
-use crate::value::{Secret, Value};
+use crate::value::{CommandLine, Secret, Value};
 
 /// The number of a body in hand: of an `on`, on one node.
 pub(super) type BodyId = u64;
+
+/// What `copy` sends in place of its file.
+#[derive(Debug, Clone)]
+pub(super) struct Rendered {
+    pub text: Secret,
+    /// Whether the template has read a secret, so that no dry run shows its text.
+    pub is_secret: bool,
+    /// The local files that it was made of.
+    pub files: Vec<std::path::PathBuf>,
+}
 
 /// What a statement is carried out in: the meaning of names, the current node, and the blocks around it.
 #[derive(Debug, Clone, Default)]
@@ -81,7 +92,9 @@ pub(super) struct ExecutionContext {
     /// The last `let` since a change, if a person may ask for a `retry`.
     pub recent_value: Option<Rc<OpeningValue>>,
     /// Inside `template`: what `copy` sends in place of its file.
-    pub rendered: Option<Secret>,
+    pub rendered: Option<Rc<Rendered>>,
+    /// Inside a `let` with the name of a secret: that name.
+    pub secret_name: Option<Arc<str>>,
     /// In a simulation: what is noted about the replies of the current measurement.
     pub replies: Option<Rc<Replies>>,
 }
@@ -145,10 +158,15 @@ impl ExecutionContext {
     pub fn fail_to_render(&self, error: RenderError) -> Interrupt {
         match error {
             RenderError::Faulty(why, Some(help)) => self.fail(RunFailureKind::Failed, why).with_help(help),
-            RenderError::Faulty(why, None) | RenderError::Unreadable(why) | RenderError::Unmeasured(why) => {
-                self.fail(RunFailureKind::Failed, why)
-            }
+            other => self.fail(RunFailureKind::Failed, other.to_string()),
         }
+    }
+
+    /// A command as it is sent from here.
+    pub fn sending(&self, command: &CommandLine) -> CommandLine {
+        let mut command = command.clone();
+        command.prints_secret = self.secret_name.clone().filter(|_| command.is_own);
+        command
     }
 
     /// The same place in a fresh frame: the body of a verb or hook.

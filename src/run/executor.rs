@@ -25,8 +25,9 @@ use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame, Memo};
 use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
+use crate::library::Facts;
 use crate::messages;
-use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step, find_template_fault};
+use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step};
 use crate::syntax::{SimpleWord, Written};
 use crate::transport::{Decision, Io, StepPath};
 use crate::value::Value;
@@ -66,6 +67,8 @@ pub(super) struct Executor<'w> {
     pub reading: Reading,
     pub absence: AbsenceState,
     pub out: OutState,
+    /// What was read for the templates before the first change.
+    pub facts: RefCell<Facts>,
     /// Of the steps and arguments, for the notes on hosts.
     pub(super) fingerprint: OnceCell<String>,
     /// Steps that need not be gone over.
@@ -110,6 +113,7 @@ impl<'w> Executor<'w> {
             reading: Reading::default(),
             absence: AbsenceState::default(),
             out: OutState::default(),
+            facts: RefCell::default(),
             fingerprint: OnceCell::new(),
             cursor: None,
             is_runbook: false,
@@ -134,11 +138,7 @@ impl Executor<'_> {
         };
         self.spare_own_machine(&context)?;
         self.check_limit(&context)?;
-        let resolve = || self.resolver().resolve(self.scope(&context), &self.plan.steps);
-        let fault = self.cached("templates", || find_template_fault(self.plan, resolve));
-        if let Some((span, error)) = fault.filter(|_| !self.is_history(&context)) {
-            return Err(ExecutionContext { span, ..context }.fail_to_render(error));
-        }
+        Box::pin(self.check_templates(&context)).await?;
         self.gate().check_before_start(&context).await?;
         let cleanups = Cleanups::default();
         let outcome = self.steps(&mut context, &self.plan.steps, &cleanups).await;

@@ -313,7 +313,7 @@ impl Executor<'_> {
         }
         let request = Request {
             node: ask.node.clone(),
-            command: ask.command.clone(),
+            command: context.sending(&ask.command),
             input: ask.input.clone().map(Into::into),
             output_file: None,
             limit: ask.limit,

@@ -58,6 +58,7 @@ mod start;
 mod state;
 mod step_cache;
 mod stopped;
+mod template;
 mod transfer;
 mod verb;
 mod wait;

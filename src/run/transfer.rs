@@ -88,8 +88,8 @@ impl Executor<'_> {
             act.input = Some(
                 context
                     .rendered
-                    .clone()
-                    .map_or_else(|| Input::of_file(&path), Input::from),
+                    .as_ref()
+                    .map_or_else(|| Input::of_file(&path), |rendered| rendered.text.clone().into()),
             );
             if let Some(Value::Text(names)) = named("only", Type::String).await? {
                 act.command.transfer = read_names(&names).map(|names| Arc::new(Transfer::Only(names)));
@@ -125,7 +125,7 @@ async fn describe_source(files: Arc<dyn LocalFiles>, context: &ExecutionContext)
     let path = PathBuf::from(&file);
     if let Some(rendered) = &context.rendered {
         let mode = files.text(&path).map_err(|error| error.to_string())?.mode;
-        let text = rendered.reveal();
+        let text = rendered.text.reveal();
         let sum = hash_bytes(text.as_bytes());
         return Ok(format!("file {sum} - {mode:o} {} -", text.len()));
     }

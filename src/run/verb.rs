@@ -4,7 +4,6 @@ use std::sync::Arc;
 use tokio::sync::MutexGuard;
 use tokio::task::unconstrained;
 
-use super::change::HostChange;
 use super::cleanup::{Cleanups, Lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
@@ -16,12 +15,11 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind};
-use crate::library::RenderError;
 use crate::messages;
-use crate::plan::{ServiceTarget, Step, render_template};
+use crate::plan::{ServiceTarget, Step};
 use crate::syntax::{Arguments, Expression};
 use crate::transport::{Question, QuestionKind};
-use crate::value::{Secret, Type, Value};
+use crate::value::{Type, Value};
 
 impl Executor<'_> {
     /// A verb, in a fresh frame with its arguments.
@@ -93,24 +91,11 @@ impl Executor<'_> {
         }
         let mut local_files = Vec::new();
         if self.plan.program.is_template(verb) {
-            let rendering = render_template(self.plan, &context.frame, &inner.frame);
-            local_files = rendering.files;
-            inner.rendered = Some(match rendering.text {
-                Ok(text) => Secret::new(text),
-                // The journal has what was sent, and the template may have been edited since.
-                Err(_) if self.is_history(context) => Secret::new(""),
-                Err(RenderError::Unmeasured(why)) if self.has_held_back() => {
-                    let (place, command) = (context.place(), None);
-                    self.record(EventKind::HeldBack {
-                        place,
-                        what: why,
-                        command,
-                    });
-                    HostChange::of(self, context).inspect(|change| change.note_unrendered(&inner));
-                    return Ok(Value::text(""));
-                }
-                Err(error) => return Err(context.fail_to_render(error)),
-            });
+            let Some(rendered) = Box::pin(self.render_for_copy(context, &inner)).await? else {
+                return Ok(Value::text(""));
+            };
+            local_files.clone_from(&rendered.files);
+            inner.rendered = Some(rendered.into());
         }
         let mut hosts = Vec::new();
         for membership in &verb.memberships {

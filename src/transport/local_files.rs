@@ -1,6 +1,7 @@
 //! Remembers what a run has read of this machine's files.
 
 use std::collections::HashMap;
+use std::fmt::Debug;
 use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -9,27 +10,49 @@ use std::sync::{Arc, Mutex};
 
 use super::in_home;
 use super::source::{describe, hash_bytes, mode_of};
+use crate::inventory::{Role, Surroundings, Unread, VariableFile, decrypt, read_role, read_variable_file};
 use crate::library::{LocalFiles, LocalText, Source};
 use crate::threads::lock;
 
 /// Journals have stamps of this length.
 const STAMP_DIGITS: usize = 16;
 
-#[derive(Debug, Default)]
-pub(crate) struct ReadOnce {
+#[derive(Debug)]
+pub(crate) struct ReadOnce<S> {
+    /// Reads files of variables, and opens their vaults.
+    surroundings: S,
+    roles: Mutex<HashMap<PathBuf, Result<Arc<Role>, String>>>,
+    variables: Mutex<HashMap<PathBuf, Result<Arc<VariableFile>, String>>>,
     texts: Mutex<HashMap<PathBuf, Arc<LocalText>>>,
     /// Held while a source is read, so that hosts which need it at once share the work.
     sources: Mutex<HashMap<PathBuf, Arc<Source>>>,
     stamps: Mutex<HashMap<PathBuf, String>>,
 }
 
-impl ReadOnce {
+impl<S: Surroundings + Debug + Send + Sync> ReadOnce<S> {
+    pub fn new(surroundings: S) -> ReadOnce<S> {
+        ReadOnce {
+            surroundings,
+            roles: Mutex::default(),
+            variables: Mutex::default(),
+            texts: Mutex::default(),
+            sources: Mutex::default(),
+            stamps: Mutex::default(),
+        }
+    }
+
+    fn keep_stamps(&self, file: &VariableFile) {
+        for path in file.paths.iter().map(Path::new) {
+            self.keep_stamp(path, stamp_of(path));
+        }
+    }
+
     fn keep_stamp(&self, path: &Path, stamp: Option<String>) {
         lock(&self.stamps).extend(stamp.map(|stamp| (path.to_owned(), stamp)));
     }
 }
 
-impl LocalFiles for ReadOnce {
+impl<S: Surroundings + Debug + Send + Sync> LocalFiles for ReadOnce<S> {
     fn is_folder(&self, path: &Path) -> bool {
         in_home(path).is_dir()
     }
@@ -49,6 +72,37 @@ impl LocalFiles for ReadOnce {
         self.keep_stamp(path, stamp);
         texts.insert(path.to_owned(), text.clone());
         Ok(text)
+    }
+
+    fn decrypt(&self, vault: &str) -> Result<String, Unread> {
+        decrypt(vault, &self.surroundings)
+    }
+
+    fn role(&self, folder: &Path) -> Result<Arc<Role>, String> {
+        let read = || {
+            let role = read_role(&in_home(folder).to_string_lossy(), &self.surroundings)
+                .map_err(|error| error.in_one_line())?;
+            self.keep_stamps(&role.defaults);
+            self.keep_stamps(&role.vars);
+            Ok(Arc::new(role))
+        };
+        lock(&self.roles)
+            .entry(folder.to_owned())
+            .or_insert_with(read)
+            .clone()
+    }
+
+    fn variables(&self, path: &Path) -> Result<Arc<VariableFile>, String> {
+        let read = || {
+            let file = read_variable_file(&in_home(path).to_string_lossy(), &self.surroundings)
+                .map_err(|error| error.in_one_line())?;
+            self.keep_stamps(&file);
+            Ok(Arc::new(file))
+        };
+        lock(&self.variables)
+            .entry(path.to_owned())
+            .or_insert_with(read)
+            .clone()
     }
 
     fn source(&self, path: &Path) -> Result<Arc<Source>, String> {
@@ -75,6 +129,8 @@ impl LocalFiles for ReadOnce {
     }
 
     fn forget(&self) {
+        lock(&self.roles).clear();
+        lock(&self.variables).clear();
         lock(&self.texts).clear();
         lock(&self.sources).clear();
         lock(&self.stamps).clear();

@@ -3,23 +3,22 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use super::redactor::Search;
 use super::{Purpose, Request, StepPath};
 use crate::inventory::NodeName;
 use crate::library::OBSERVER_MARK;
 use crate::shell::{PLACE_MARK, WARNING_MARK};
 use crate::threads::lock;
-use crate::value::Secret;
 
 /// A shorter command shows its output at its end, folded with that of other hosts.
 const LONG: Duration = Duration::from_secs(5);
 /// How much of a stream may wait for the report, in bytes. The journal has the rest.
 const MOST_WAITING: usize = 1 << 20;
 
-/// The streams of the commands that run, and the secrets that they must not show.
+/// The streams of the commands that run.
 #[derive(Default)]
 pub struct LongOutput {
     streams: Mutex<Vec<Arc<Stream>>>,
-    secrets: Mutex<Vec<String>>,
 }
 
 /// Its command has ended once only [`LongOutput`] holds it.
@@ -27,6 +26,7 @@ pub(super) struct Stream {
     path: StepPath,
     node: Option<NodeName>,
     began: Instant,
+    secrets: Arc<Search>,
     waiting: Mutex<Vec<u8>>,
 }
 
@@ -41,28 +41,19 @@ impl Stream {
 
 impl LongOutput {
     /// `None` unless the request is a `run` of the user's, whose output is no value.
-    pub(super) fn follow(&self, request: &Request) -> Option<Arc<Stream>> {
+    pub(super) fn follow(&self, request: &Request, secrets: &Arc<Search>) -> Option<Arc<Stream>> {
         if !request.command.is_own || request.purpose != Purpose::Act || request.is_kept {
             return None;
         }
-        self.hide(request.secrets.iter().map(Secret::reveal));
         let stream = Arc::new(Stream {
             path: request.path.clone(),
             node: request.node.clone(),
             began: Instant::now(),
+            secrets: secrets.clone(),
             waiting: Mutex::default(),
         });
         lock(&self.streams).push(Arc::clone(&stream));
         Some(stream)
-    }
-
-    pub(super) fn hide<'s>(&self, secrets: impl Iterator<Item = &'s str>) {
-        let mut known = lock(&self.secrets);
-        for secret in secrets {
-            if !known.iter().any(|it| it == secret) {
-                known.push(secret.to_owned());
-            }
-        }
     }
 
     /// The new lines of each long command. One that has ended gives its rest only if it `is_shown` already.
@@ -83,20 +74,19 @@ impl LongOutput {
                 _ => 0,
             };
             if length > 0 {
-                let text = self.clean(&String::from_utf8_lossy(waiting.drain(..length).as_slice()));
+                let text = stream.clean(&String::from_utf8_lossy(waiting.drain(..length).as_slice()));
                 taken.push((stream.path.clone(), stream.node.clone(), text));
             }
             !has_ended
         });
         taken
     }
+}
 
+impl Stream {
     /// Hides the secrets, drops quorate's own lines, and keeps the last state of a progress bar.
     fn clean(&self, text: &str) -> String {
-        let text = super::redactor::blot_lines(
-            text,
-            &Vec::from_iter(lock(&self.secrets).iter().map(String::as_str)),
-        );
+        let text = self.secrets.blot(text);
         let lines = text
             .lines()
             .filter_map(|it| it.rsplit('\r').find(|it| !it.is_empty()));

@@ -58,6 +58,7 @@ pub(crate) use operator::terminal::Screen;
 pub use operator::terminal::Terminal;
 pub(crate) use passthrough::{Destination, Passthrough};
 pub use path::StepPath;
+pub(crate) use secret_settings::read_secret;
 pub(crate) use simulation::Simulation;
 pub(crate) use source::hash_bytes;
 pub use ssh::{SshOptions, SshTransport};

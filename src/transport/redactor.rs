@@ -47,11 +47,6 @@ impl Search {
     }
 }
 
-/// Hides these secrets, and each of their lines.
-pub(super) fn blot_lines(text: &str, secrets: &[&str]) -> String {
-    Search::of(secrets).blot(text)
-}
-
 /// Secrets, ready to be searched for.
 pub(super) struct SecretSearch {
     texts: Vec<String>,

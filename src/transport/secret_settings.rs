@@ -2,8 +2,9 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::path::PathBuf;
+use std::path::Path;
 
+use super::in_home;
 use crate::diagnostic::text::decode_text;
 use crate::inventory::{Installation, NodeName, NodeSecret, SecretSource};
 use crate::messages;
@@ -48,23 +49,10 @@ impl SecretSettings {
         if let Some(known) = self.known.borrow().get(secret.source) {
             return known.clone().map(Some);
         }
-        let text = match secret.source {
-            SecretSource::NodeFile(_) => return Ok(None),
-            SecretSource::Environment(name) => std::env::var(name).map_err(|_| format!("${name} is not set")),
-            SecretSource::File(file) => {
-                let in_home = file
-                    .strip_prefix("~/")
-                    .and_then(|rest| Some(std::env::home_dir()?.join(rest)));
-                let path = in_home.unwrap_or_else(|| PathBuf::from(file));
-                let bytes = std::fs::read(path).map_err(|error| format!("{file}: {error}"));
-                bytes.and_then(|bytes| decode_text(&bytes).map_err(|_| format!("{file} is not a text file")))
-            }
-            SecretSource::Command(command) => super::process::read_from_command(command),
-        };
-        let value = text.and_then(|text| match text.lines().next() {
-            None | Some("") => Err("it is empty".to_owned()),
-            Some(line) => Ok(Secret::new(line)),
-        });
+        if let SecretSource::NodeFile(_) = secret.source {
+            return Ok(None);
+        }
+        let value = read_secret(secret.source).map(Secret::new);
         let value = value.map_err(|why| {
             format!(
                 "{}: {why}",
@@ -86,6 +74,24 @@ impl SecretSettings {
             .filter(|secret| secret.reveal().len() >= SHORTEST_HIDDEN)
             .cloned()
             .collect()
+    }
+}
+
+/// The first line of a secret of this machine.
+pub(crate) fn read_secret(source: &SecretSource) -> Result<String, String> {
+    let text = match source {
+        SecretSource::NodeFile(file) => return Err(format!("{file} is on the nodes")),
+        SecretSource::Environment(name) => std::env::var(name).map_err(|_| format!("${name} is not set"))?,
+        SecretSource::File(file) => {
+            let bytes =
+                std::fs::read(in_home(Path::new(file))).map_err(|error| format!("{file}: {error}"))?;
+            decode_text(&bytes).map_err(|_| format!("{file} is not a text file"))?
+        }
+        SecretSource::Command(command) => super::process::read_from_command(command)?,
+    };
+    match text.lines().next() {
+        None | Some("") => Err("it is empty".to_owned()),
+        Some(line) => Ok(line.to_owned()),
     }
 }
 

@@ -1,14 +1,16 @@
+use std::collections::HashSet;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use super::Request;
 use super::long_output::{LongOutput, Stream};
 use super::redactor::{BLOT, Search};
-use crate::inventory::{InventorySecrets, NodeName};
+use crate::inventory::NodeName;
+use crate::threads::lock;
 use crate::value::{Secret, write_size};
 
 /// How much of a stream is written to disk, in bytes.
@@ -26,10 +28,16 @@ pub struct Tee {
     folder: Option<PathBuf>,
     listener: Option<Listener>,
     long_output: Option<Arc<LongOutput>>,
-    own_secrets: Vec<Secret>,
-    /// Built when it is first needed, or when the inventory's secrets are added.
-    search: OnceLock<Search>,
+    hidden: Mutex<Hidden>,
     file_count: AtomicUsize,
+}
+
+/// The secrets so far. A run reads some only when it needs them.
+#[derive(Default)]
+struct Hidden {
+    texts: HashSet<String>,
+    /// Built again when a stream needs it after a new secret.
+    search: Option<Arc<Search>>,
 }
 
 impl Tee {
@@ -39,41 +47,34 @@ impl Tee {
         listener: Option<Listener>,
         secrets: impl Iterator<Item = &'a Secret>,
     ) -> Tee {
-        Tee {
+        let tee = Tee {
             folder,
             listener,
-            long_output: None,
-            own_secrets: secrets.cloned().collect(),
-            search: OnceLock::new(),
-            file_count: AtomicUsize::new(0),
-        }
+            ..Tee::default()
+        };
+        tee.hide(secrets.map(Secret::reveal));
+        tee
     }
 
     pub(crate) fn with_long_output(self, long_output: Option<Arc<LongOutput>>) -> Tee {
         Tee { long_output, ..self }
     }
 
-    /// Keeps secrets out of the lines of long commands.
+    /// Keeps secrets out of the streams that begin from now on.
     pub(super) fn hide<'s>(&self, secrets: impl Iterator<Item = &'s str>) {
-        if let Some(long_output) = &self.long_output {
-            long_output.hide(secrets);
+        let mut hidden = lock(&self.hidden);
+        for secret in secrets {
+            if !hidden.texts.contains(secret) {
+                hidden.texts.insert(secret.to_owned());
+                hidden.search = None;
+            }
         }
     }
 
-    /// Blots out the inventory's secrets too. A transport calls this before its first command.
-    pub(super) fn add_secrets(&self, secrets: &InventorySecrets) {
-        self.search_with(secrets.patterns());
-        self.hide(secrets.patterns());
-    }
-
-    fn search(&self) -> &Search {
-        self.search_with(std::iter::empty())
-    }
-
-    fn search_with<'a>(&'a self, more: impl Iterator<Item = &'a str>) -> &'a Search {
-        let all = self.own_secrets.iter().map(Secret::reveal).chain(more);
-        self.search
-            .get_or_init(|| Search::of(&all.collect::<Vec<&str>>()))
+    fn search(&self) -> Arc<Search> {
+        let Hidden { texts, search } = &mut *lock(&self.hidden);
+        let build = || Arc::new(Search::of(&texts.iter().map(String::as_str).collect::<Vec<_>>()));
+        search.get_or_insert_with(build).clone()
     }
 
     /// Whether anybody listens.
@@ -124,6 +125,7 @@ impl Tee {
 /// One stream of one command, on its way through a [`Tee`].
 pub(super) struct TeedStream {
     tee: Arc<Tee>,
+    search: Arc<Search>,
     node: Option<NodeName>,
     /// The beginning of a line whose end has not come.
     line: Vec<u8>,
@@ -147,6 +149,7 @@ impl TeedStream {
     pub fn new(tee: &Arc<Tee>, node: Option<&NodeName>) -> TeedStream {
         TeedStream {
             tee: Arc::clone(tee),
+            search: tee.search(),
             node: node.cloned(),
             line: Vec::new(),
             followed: None,
@@ -156,9 +159,18 @@ impl TeedStream {
     }
 
     pub fn of(tee: &Arc<Tee>, request: &Request) -> TeedStream {
+        // Its output is a secret that nobody knows yet.
+        if request.command.prints_secret.is_some() {
+            return TeedStream::new(&Arc::default(), None);
+        }
+        tee.hide(request.secrets.iter().map(Secret::reveal));
+        let stream = TeedStream::new(tee, request.node.as_ref());
         TeedStream {
-            followed: tee.long_output.as_ref().and_then(|it| it.follow(request)),
-            ..TeedStream::new(tee, request.node.as_ref())
+            followed: tee
+                .long_output
+                .as_ref()
+                .and_then(|long| long.follow(request, &stream.search)),
+            ..stream
         }
     }
 
@@ -170,10 +182,8 @@ impl TeedStream {
     /// Up to where of what was cut off there is no part of a secret: the end may be the beginning
     /// of one, which nobody would recognise.
     pub fn sure_end(&self, kept: &[u8]) -> usize {
-        let sure = kept
-            .len()
-            .saturating_sub(self.tee.search().longest.saturating_sub(1));
-        let secrets = self.tee.search().secrets.as_ref();
+        let sure = kept.len().saturating_sub(self.search.longest.saturating_sub(1));
+        let secrets = self.search.secrets.as_ref();
         let across = secrets.and_then(|secrets| {
             let mut found = secrets.find_iter(kept);
             found.find(|found| found.start() < sure && sure < found.end())
@@ -201,7 +211,7 @@ impl TeedStream {
         if let Some(line) = lines.into_iter().find(|line| !line.trim_ascii().is_empty()) {
             let line = String::from_utf8_lossy(&line[..line.len().min(self.line_room())]);
             // Cut last: what is cut off a secret would leave the rest of it.
-            let line = self.tee.search().blot(&line);
+            let line = self.search.blot(&line);
             listener(self.node.as_ref(), &line[..line.floor_char_boundary(LINE_LIMIT)]);
         }
         let rest = &bytes[last + 1..];
@@ -210,7 +220,7 @@ impl TeedStream {
 
     /// How much of a line is looked at, so that no secret in what is heard of it is cut.
     fn line_room(&self) -> usize {
-        LINE_LIMIT + self.tee.search().longest
+        LINE_LIMIT + self.search.longest
     }
 
     /// Takes what there is no room for; `kept` is what came before the first of it.
@@ -219,7 +229,7 @@ impl TeedStream {
             return;
         }
         let written = match &mut self.file {
-            Some(overflow) => overflow.take(&self.tee, bytes),
+            Some(overflow) => overflow.take(&self.search, bytes),
             None => self.tee.open(self.node.as_ref()).and_then(|opened| {
                 let Some((path, file)) = opened else { return Ok(()) };
                 let overflow = self.file.insert(Overflow {
@@ -228,8 +238,8 @@ impl TeedStream {
                     written: 0,
                     held: Vec::new(),
                 });
-                overflow.take(&self.tee, kept)?;
-                overflow.take(&self.tee, bytes)
+                overflow.take(&self.search, kept)?;
+                overflow.take(&self.search, bytes)
             }),
         };
         self.note(written);
@@ -237,9 +247,8 @@ impl TeedStream {
 
     /// Writes what is still held back, and says where all of the stream is; nothing when nowhere.
     pub fn finish(&mut self) -> Option<String> {
-        let tee = Arc::clone(&self.tee);
         if let Some(overflow) = &mut self.file {
-            let written = overflow.finish(&tee);
+            let written = overflow.finish(&self.search);
             self.note(written);
         }
         match (&self.failure, &self.file) {
@@ -260,13 +269,13 @@ impl TeedStream {
 }
 
 impl Overflow {
-    fn take(&mut self, tee: &Tee, bytes: &[u8]) -> io::Result<()> {
-        let Some(secrets) = &tee.search().secrets else {
+    fn take(&mut self, search: &Search, bytes: &[u8]) -> io::Result<()> {
+        let Some(secrets) = &search.secrets else {
             return self.write(bytes);
         };
         self.held.extend_from_slice(bytes);
         // What begins behind this may be a secret whose end has not come.
-        let mut sure = (self.held.len() + 1).saturating_sub(tee.search().longest);
+        let mut sure = (self.held.len() + 1).saturating_sub(search.longest);
         let held = std::mem::take(&mut self.held);
         let mut from = 0;
         for found in secrets.find_iter(&held) {
@@ -283,9 +292,9 @@ impl Overflow {
         Ok(())
     }
 
-    fn finish(&mut self, tee: &Tee) -> io::Result<()> {
+    fn finish(&mut self, search: &Search) -> io::Result<()> {
         let held = std::mem::take(&mut self.held);
-        match &tee.search().secrets {
+        match &search.secrets {
             Some(secrets) => {
                 let clean = secrets.replace_all_bytes(&held, &vec![BLOT; secrets.patterns_len()]);
                 self.write(&clean)
@@ -304,8 +313,6 @@ impl Overflow {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Mutex;
-
     use super::*;
 
     fn stream(tee: Tee) -> TeedStream {

@@ -57,6 +57,8 @@ pub struct CommandLine {
     pub(crate) shell: Shell,
     /// The variables of the shell that hold its values of type `secret`.
     pub(crate) secrets: Vec<(String, Secret)>,
+    /// The name of the `let` that takes its output, if that is the name of a secret.
+    pub(crate) prints_secret: Option<Arc<str>>,
     /// Whether the user wrote it, and not a standard module.
     pub(crate) is_own: bool,
     /// Whether a value of type `command` is a part of it.
@@ -137,6 +139,7 @@ impl CommandLine {
             transfer: None,
             shell: Shell::Sh,
             secrets: Vec::new(),
+            prints_secret: None,
             is_own: false,
             has_given_command: false,
             is_inline_run: false,

@@ -41,6 +41,9 @@ pub fn program() -> Command {
     for name in ["QUORATE_INVENTORY", "QUORATE_JOURNAL", "CLICOLOR_FORCE"] {
         command.env_remove(name);
     }
+    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("ANSIBLE_")) {
+        command.env_remove(name);
+    }
     command
         .current_dir(root())
         .env("NO_COLOR", "1")

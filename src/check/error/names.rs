@@ -55,6 +55,19 @@ pub enum NameError {
         at: Span,
     },
 
+    /// A secret of `[variables]` that cannot be read.
+    #[error("the inventory variable `{name}` is {what}")]
+    #[diagnostic(code(check::withheld_variable))]
+    WithheldConstant {
+        /// The variable.
+        name: String,
+        /// What its value is.
+        what: String,
+        /// Where it is used.
+        #[label("value unavailable")]
+        at: Span,
+    },
+
     /// A column that a table does not have.
     #[error("there is no column `{name}`")]
     #[diagnostic(code(check::unknown_column))]

@@ -78,9 +78,37 @@ pub(super) struct Arguments {
         default_value = "auto"
     )]
     pub color: Color,
+    /// A file or program with the password of Ansible's vaults.
+    #[arg(long, global = true, value_name = "FILE", hide_short_help = true)]
+    pub vault_password_file: Vec<PathBuf>,
     /// When run in a terminal without a command, quorate opens the interactive prompt.
     #[command(subcommand)]
     pub command: Option<Command>,
+}
+
+impl Command {
+    /// Whether it contacts hosts, or writes a script that will.
+    pub fn needs_secrets(&self) -> bool {
+        match self {
+            Command::Plan(flags) => flags.measure,
+            other => matches!(
+                other,
+                Command::Init(_)
+                    | Command::Status(_)
+                    | Command::Repl(_)
+                    | Command::Run(_)
+                    | Command::On(_)
+                    | Command::TakeOut(_)
+                    | Command::PutBack(_)
+                    | Command::Copy(_)
+                    | Command::Fetch(_)
+                    | Command::Resume(_)
+                    | Command::Pause(_)
+                    | Command::Expand(_)
+                    | Command::RunExpanded(_)
+            ),
+        }
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

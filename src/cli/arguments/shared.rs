@@ -25,7 +25,7 @@ pub(in crate::cli) enum SshProgram {
 /// Which cluster is meant.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct ClusterFlags {
-    /// The inventory file. By default, quorate tries $QUORATE_INVENTORY, ./cluster.toml, /etc/quorate/cluster.toml and ansible.cfg.
+    /// The inventory file. By default, quorate tries $QUORATE_INVENTORY, ./cluster.toml, /etc/quorate/cluster.toml and Ansible's own.
     #[arg(short, long, value_name = "FILE")]
     pub inventory: Option<PathBuf>,
     /// Use a simulated cluster, built from FILE, or from your inventory if the runbook fits it; otherwise a built-in example. The = is optional if FILE ends in .toml.

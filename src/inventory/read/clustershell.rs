@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use super::ansible::{ending_of, join_path, read_tree};
 use super::source::{Found, Source, SourceRange, Surroundings};
 use super::tree::{Kind, Tree};
+use super::yaml::Repeats;
 use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet};
 
 /// How deep groups may lie in groups.
@@ -16,6 +17,7 @@ pub(super) struct Sources {
     sources: Vec<(String, BTreeMap<String, Group>)>,
     /// The source whose groups need no `source:` before them.
     default: Option<String>,
+    repeats: Repeats,
 }
 
 /// A group as written: sets of nodes that are added up.
@@ -181,7 +183,7 @@ impl Sources {
             let text = surroundings.text(&path)?;
             if ending == ".conf" {
                 self.read_config(&Source::new(&path, text), folder, surroundings)?;
-            } else if let Some(tree) = read_tree(&path, &text)? {
+            } else if let Some(tree) = read_tree(&Source::new(&path, text.as_str()), &self.repeats)? {
                 self.read_yaml(&tree)?;
             }
         }

@@ -1,6 +1,7 @@
 use super::ansible::{SECTIONS, ending_of, is_hosts_line, is_ipv6, read_tree};
 use super::source::{Found, Source, Surroundings};
 use super::tree::{Kind, Tree};
+use super::yaml::Repeats;
 use crate::inventory::InventoryError;
 
 /// The formats that there are.
@@ -43,6 +44,7 @@ pub(super) fn detect_format(
     path: &str,
     source: &Source,
     surroundings: &dyn Surroundings,
+    repeats: &Repeats,
 ) -> Result<Format, InventoryError> {
     let name = path.rsplit('/').next().unwrap_or(path);
     let text = source.text();
@@ -59,11 +61,11 @@ pub(super) fn detect_format(
     let has_section = lines(text).any(|line| line.starts_with('['));
     match ending_of(name).to_ascii_lowercase().as_str() {
         ".toml" => Ok(Format::Native),
-        ".yml" | ".yaml" | ".json" => detect_tree(path, source),
+        ".yml" | ".yaml" | ".json" => detect_tree(source, repeats),
         ".conf" if has_section => Ok(Format::ClusterShellConfig),
         // Under any other spelling, a plain list of hosts has always been read as one.
         ".ini" if has_section || name.ends_with(".ini") => Ok(Format::AnsibleIni),
-        _ => detect_text(path, source, name == "groups"),
+        _ => detect_text(source, name == "groups", repeats),
     }
 }
 
@@ -74,7 +76,7 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Tells the format of a file whose ending says nothing.
-fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Format, InventoryError> {
+fn detect_text(source: &Source, is_called_groups: bool, repeats: &Repeats) -> Result<Format, InventoryError> {
     let text = source.text();
     let Some(first) = lines(text).next() else {
         return Err(source.beginning().refuse(
@@ -104,7 +106,7 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
         return Ok(Format::Plain);
     }
     if first.starts_with("---") || first.starts_with('{') {
-        return detect_tree(path, source);
+        return detect_tree(source, repeats);
     }
     let without_comment = |line: &'_ str| line.split(" #").next().unwrap_or(line).trim_end().to_owned();
     // Groups of ClusterShell may be empty, but nothing is indented among them.
@@ -118,7 +120,7 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
     };
     let is_flat = lines(text).any(has_set) && !text.lines().any(|line| line.starts_with([' ', '\t']));
     if !is_flat && lines(text).any(|line| without_comment(line).ends_with(':')) {
-        return detect_tree(path, source);
+        return detect_tree(source, repeats);
     }
     let is_group = |line: &str| {
         let Some((_, set)) = line.split_once(':') else {
@@ -149,8 +151,8 @@ fn detect_text(path: &str, source: &Source, is_called_groups: bool) -> Result<Fo
 }
 
 /// Tells the format of a YAML or JSON file.
-fn detect_tree(path: &str, source: &Source) -> Result<Format, InventoryError> {
-    let Some(tree) = read_tree(path, source.text())? else {
+fn detect_tree(source: &Source, repeats: &Repeats) -> Result<Format, InventoryError> {
+    let Some(tree) = read_tree(source, repeats)? else {
         return Err(source.beginning().refuse("this file is empty", ""));
     };
     let Kind::Table(entries) = &tree.kind else {

@@ -3,13 +3,13 @@
 //! Which format a file is in, its ending tells, and where several share an ending, its text.
 //! What could be read in two ways is refused.
 
-mod aliases;
 mod ansible;
 mod clustershell;
 mod detect;
 mod native;
 mod source;
 mod tree;
+mod yaml;
 
 use super::secrets::without_secrets;
 use super::{Inventory, InventoryError};
@@ -18,6 +18,7 @@ use clustershell::Sources;
 use detect::{Format, detect_format};
 use source::Source;
 
+pub(crate) use ansible::{Role, VariableFile, decrypt, read_role, read_variable_file};
 pub(crate) use source::{Found, Surroundings};
 
 /// What a folder has that is no inventory, and Ansible leaves out, by its ending.
@@ -34,9 +35,11 @@ const DEEPEST: usize = 16;
 ///
 /// [`InventoryError`] for a format that is not known or not sure, and for whatever is wrong in
 /// the files. Nothing is half read.
-pub fn read_inventory_at(path: &str, surroundings: &dyn Surroundings) -> Result<Inventory, InventoryError> {
-    let mut inventory =
-        read_any(path, &aliases::WithAliasLimit::new(surroundings), false).map_err(without_secrets)?;
+pub(crate) fn read_inventory_at(
+    path: &str,
+    surroundings: &dyn Surroundings,
+) -> Result<Inventory, InventoryError> {
+    let mut inventory = read_any(path, surroundings, false).map_err(without_secrets)?;
     inventory.layers.copy_into(&mut inventory.nodes);
     Ok(inventory)
 }
@@ -59,10 +62,10 @@ fn read_any(
     let mut draft = Draft::new();
     let Some(text) = text else {
         read_program(&mut draft, path, surroundings)?;
-        return ansible::finish(draft, folder, &name, &WithoutVaults(surroundings));
+        return ansible::finish(draft, folder, &name, surroundings);
     };
-    let source = Source::new(path, text.as_str());
-    match detect_format(path, &source, surroundings)? {
+    let source = open_inventory(path, &text, surroundings)?;
+    match detect_format(path, &source, surroundings, &draft.repeats)? {
         Format::Native if is_imported => {
             let help = "`hosts` takes an Ansible or ClusterShell inventory, or a list of hosts";
             return Err(source.beginning().refuse(
@@ -71,7 +74,9 @@ fn read_any(
             ));
         }
         Format::Native => {
-            return native::read_native(path, &text, &|hosts| read_any(hosts, surroundings, true));
+            return native::read_native(path, &text, surroundings, &|hosts| {
+                read_any(hosts, surroundings, true)
+            });
         }
         Format::ClusterShellYaml(tree) => {
             let mut sources = Sources::default();
@@ -97,7 +102,7 @@ fn read_any(
 ///
 /// # Errors
 ///
-/// As [`read_inventory_at`].
+/// [`InventoryError`] for a format that is not known or not sure, and for whatever is wrong in the text.
 pub fn read_inventory(name: &str, text: &str) -> Result<Inventory, InventoryError> {
     read_inventory_at(name, &Alone { name, text })
 }
@@ -136,26 +141,9 @@ impl Surroundings for Alone<'_> {
     }
 }
 
-/// What lies round a program that prints an inventory: it has read for itself what is encrypted there.
-struct WithoutVaults<'a>(&'a dyn Surroundings);
-
-impl Surroundings for WithoutVaults<'_> {
-    fn look(&self, path: &str) -> Result<Found, InventoryError> {
-        self.0.look(path)
-    }
-
-    fn text(&self, path: &str) -> Result<String, InventoryError> {
-        let text = self.0.text(path)?;
-        Ok(if text.starts_with("$ANSIBLE_VAULT") {
-            String::new()
-        } else {
-            text
-        })
-    }
-
-    fn run(&self, path: &str, arguments: &[&str]) -> Result<String, InventoryError> {
-        self.0.run(path, arguments)
-    }
+/// An inventory that is a vault has no hosts without its password.
+fn open_inventory(path: &str, text: &str, surroundings: &dyn Surroundings) -> Result<Source, InventoryError> {
+    ansible::open_source(path, text, surroundings).map_err(|unread| ansible::refuse_vault(path, &unread))
 }
 
 /// Reads one of Ansible's formats, or a list of hosts, into `draft`.
@@ -188,7 +176,7 @@ fn read_program(
     surroundings: &dyn Surroundings,
 ) -> Result<(), InventoryError> {
     let text = surroundings.run(path, &["--list"])?;
-    let tree = tree::read_json(&format!("{path} --list"), &text)?;
+    let tree = yaml::read_json(&Source::new(&format!("{path} --list"), text))?;
     ansible::read_list(draft, &tree, Some((path, surroundings)))
 }
 
@@ -203,6 +191,13 @@ fn read_folder(
         let mut sources = Sources::default();
         sources.read_files(folder, names, ".yaml", surroundings)?;
         return sources.finish(&Source::new(folder, ""), &name);
+    }
+    if let Some(setting) = surroundings.ansible()?.filters_folders {
+        return Err(InventoryError::NotRead {
+            path: folder.to_owned(),
+            why: format!("{setting} is not supported, and chooses among the files of this folder"),
+            help: Some("name the inventory's file with -i".to_owned()),
+        });
     }
     let mut draft = Draft::new();
     let read = read_folder_into(&mut draft, folder, names, surroundings, 0)?;
@@ -252,8 +247,8 @@ fn read_folder_into(
                 count += 1;
             }
             Found::File { .. } => {
-                let source = Source::new(&path, surroundings.text(&path)?);
-                let format = detect_format(&path, &source, surroundings)?;
+                let source = open_inventory(&path, &surroundings.text(&path)?, surroundings)?;
+                let format = detect_format(&path, &source, surroundings, &draft.repeats)?;
                 read_into(draft, &path, &source, format, surroundings)?;
                 count += 1;
             }

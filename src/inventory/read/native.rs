@@ -15,6 +15,7 @@ use miette::{NamedSource, SourceSpan};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use super::Surroundings;
 use crate::diagnostic::nearest;
 use crate::inventory::{ALL_NODES, Inventory, InventoryError, MEMBER_NAME, Node, NodeName, NodeSet};
 use crate::messages;
@@ -48,6 +49,7 @@ type Value<'a> = Spanned<DeValue<'a>>;
 pub(super) fn read_native(
     name: &str,
     text: &str,
+    surroundings: &dyn Surroundings,
     import: &dyn Fn(&str) -> Result<Inventory, InventoryError>,
 ) -> Result<Inventory, InventoryError> {
     let file = File {
@@ -76,11 +78,12 @@ pub(super) fn read_native(
         .get("system")
         .map(|value| file.text_of(value, "`system`"))
         .transpose()?;
-    let variables = variables::read_constants(&file, top)?;
-    let mut imported = match top.get("hosts") {
-        Some(value) => import(&file.beside(file.text_of(value, "`hosts`")?))?,
-        None => Inventory::default(),
-    };
+    let hosts_file = top
+        .get("hosts")
+        .map(|value| file.text_of(value, "`hosts`"))
+        .transpose()?;
+    let hosts_file = hosts_file.map(|path| file.beside(path));
+    let mut imported = hosts_file.as_deref().map(import).transpose()?.unwrap_or_default();
     let (mut nodes, of_nodes) = file.read_nodes(top)?;
     if let Some(value) = top.get("secrets") {
         let names = file.texts_of(value, "`secrets`")?.into_iter();
@@ -105,7 +108,13 @@ pub(super) fn read_native(
             .entry(host.clone())
             .or_insert_with(|| Node::new(host.clone()));
     }
-    variables::add_layers(&file, top, (&groups, of_nodes), &mut imported.layers)?;
+    let mut written = variables::VariableTables {
+        file: &file,
+        groups: &groups,
+        surroundings,
+        marks: &mut imported.secret_marks,
+    };
+    let variables = written.add_layers(top, of_nodes, &mut imported.layers)?;
     if let Some(table) = file.table(top, "environment")? {
         let of_all = file.read_environment(table)?;
         for node in nodes.values_mut() {
@@ -136,6 +145,7 @@ pub(super) fn read_native(
     let built = Inventory::build(cluster, system, nodes, groups, variables);
     let mut inventory = built.map_err(|error| file.point_out(error))?;
     inventory.installation = installation;
+    inventory.imported = hosts_file;
     inventory.default_source = imported.default_source;
     imported.layers.index_names();
     (inventory.layers, inventory.secret_marks) = (imported.layers, imported.secret_marks);

@@ -4,10 +4,10 @@ use std::sync::Arc;
 use miette::NamedSource;
 
 use crate::diagnostic::text::end_lines_with_feeds;
-use crate::inventory::InventoryError;
+use crate::inventory::{AnsibleSettings, Inventory, InventoryError, NodeName, SecretSource, Unread, Vault};
 
 /// The files and programs round an inventory, handed in by whoever may touch them.
-pub trait Surroundings {
+pub(crate) trait Surroundings {
     /// What stands at `path`.
     ///
     /// # Errors
@@ -29,6 +29,23 @@ pub trait Surroundings {
     /// [`InventoryError::ProgramFailed`] when it cannot be started, ends with another status
     /// than 0, or takes too long.
     fn run(&self, path: &str, arguments: &[&str]) -> Result<String, InventoryError>;
+
+    fn ansible(&self) -> Result<AnsibleSettings, InventoryError> {
+        Ok(AnsibleSettings::default())
+    }
+
+    fn open_vault(&self, _vault: &Vault) -> Result<Vec<u8>, Unread> {
+        Err(Unread::Failed("encrypted by ansible-vault".to_owned()))
+    }
+
+    fn secret(&self, _source: &SecretSource) -> Result<String, Unread> {
+        Err(Unread::Unknown("a secret".to_owned()))
+    }
+
+    /// The text of a host's variable that has Jinja2 in it, or why there is none.
+    fn expand(&self, _inventory: &Inventory, _node: &NodeName, _name: &str) -> Result<String, String> {
+        Err("Jinja2 is not evaluated here".to_owned())
+    }
 }
 
 /// What stands at a path.
@@ -47,7 +64,11 @@ pub enum Found {
 
 /// A text that is read, with its name for the errors.
 #[derive(Clone)]
-pub(super) struct Source(Arc<NamedSource<String>>);
+pub(super) struct Source {
+    /// What errors show. Of a vault, that has a `*` for each byte.
+    shown: Arc<NamedSource<String>>,
+    decrypted: Option<Arc<str>>,
+}
 
 impl Source {
     pub fn new(name: &str, text: impl Into<String>) -> Source {
@@ -56,15 +77,38 @@ impl Source {
         if text.contains('\r') {
             text = end_lines_with_feeds(&text);
         }
-        Source(Arc::new(NamedSource::new(name, text)))
+        Source {
+            shown: Arc::new(NamedSource::new(name, text)),
+            decrypted: None,
+        }
+    }
+
+    pub fn of_vault(name: &str, text: &str) -> Source {
+        let text = end_lines_with_feeds(text);
+        let hidden: String = text
+            .bytes()
+            .map(|byte| if byte == b'\n' { '\n' } else { '*' })
+            .collect();
+        Source {
+            decrypted: Some(text.into()),
+            ..Source::new(name, hidden)
+        }
+    }
+
+    /// The same file after an edit of its text.
+    pub fn with_text(&self, text: &str) -> Source {
+        match self.decrypted {
+            Some(_) => Source::of_vault(self.name(), text),
+            None => Source::new(self.name(), text),
+        }
     }
 
     pub fn name(&self) -> &str {
-        self.0.name()
+        self.shown.name()
     }
 
     pub fn text(&self) -> &str {
-        self.0.inner()
+        self.decrypted.as_deref().unwrap_or(self.shown.inner())
     }
 
     /// The place of `part`, which must be a piece of this text; else the place is its beginning.
@@ -106,6 +150,19 @@ impl fmt::Debug for SourceRange {
 }
 
 impl SourceRange {
+    pub fn file(&self) -> &str {
+        self.source.name()
+    }
+
+    pub fn is_in_vault(&self) -> bool {
+        self.source.decrypted.is_some()
+    }
+
+    /// The place of the text that the `!vault` here holds.
+    pub fn in_vault(&self) -> SourceRange {
+        Source::of_vault(self.file(), "").beginning()
+    }
+
     /// What stands there.
     pub fn written(&self) -> &str {
         let text = self.source.text();
@@ -118,7 +175,7 @@ impl SourceRange {
         InventoryError::Refused {
             why: why.into(),
             help: (!help.is_empty()).then_some(help),
-            file: self.source.0.clone(),
+            file: self.source.shown.clone(),
             at: (self.start, self.length).into(),
         }
     }
@@ -135,7 +192,7 @@ impl SourceRange {
                 InventoryError::WrittenSet {
                     text,
                     why,
-                    file: self.source.0.clone(),
+                    file: self.source.shown.clone(),
                     at: at.into(),
                 }
             }
@@ -145,14 +202,14 @@ impl SourceRange {
                 name,
                 first,
                 second,
-                file: Some(self.source.0.clone()),
+                file: Some(self.source.shown.clone()),
                 at: Some((self.start, self.length).into()),
             },
             InventoryError::BadName { what, name, why, .. } => InventoryError::BadName {
                 what,
                 name,
                 why,
-                file: Some(self.source.0.clone()),
+                file: Some(self.source.shown.clone()),
                 at: Some((self.start, self.length).into()),
             },
             other => other,
@@ -164,7 +221,7 @@ impl SourceRange {
         InventoryError::CyclicGroup {
             group: group.to_owned(),
             chain: chain.join(", "),
-            file: self.source.0.clone(),
+            file: self.source.shown.clone(),
             at: (self.start, self.length).into(),
         }
     }

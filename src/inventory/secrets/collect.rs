@@ -1,13 +1,17 @@
 //! Collects the secrets of an inventory, when they are first needed.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use aho_corasick::{AhoCorasick, AhoCorasickKind, MatchKind};
 
+use super::recognise::{is_name_letter, is_switch};
 use super::{InventorySecrets, Pattern, SHORTEST, forms};
 use crate::inventory::variables::Assigned;
-use crate::inventory::{Inventory, SettingValue};
+use crate::inventory::{Inventory, SettingValue, Typed};
+
+/// A longer text of digits is a code or a key.
+const LONGEST_PLAIN_NUMBER: usize = 5;
 
 impl InventorySecrets {
     fn of(inventory: &Inventory) -> InventorySecrets {
@@ -50,8 +54,37 @@ impl InventorySecrets {
         for text in inventory.notify.iter().chain(&inventory.lock.etcd) {
             secrets.add("an address", "the cluster", text);
         }
-        secrets.build_search(inventory);
+        // With `vagrant:vagrant`, a mask over the login would give the password away, and hide what people need.
+        let logins = inventory.nodes().filter_map(|node| node.login.user.as_deref());
+        let nodes = inventory.nodes().map(|node| node.name.as_str());
+        let names = logins
+            .chain(nodes)
+            .chain(inventory.group_names())
+            .chain([inventory.name.as_str()]);
+        let public: HashSet<String> = names.map(str::to_owned).collect();
+        secrets.shown = shown_words(inventory);
+        for (owner, typed) in inventory.typed_values() {
+            for (name, value) in typed {
+                let mut texts = value.secret_texts();
+                texts.retain(|text| {
+                    !secrets.origins.contains_key(*text) && secrets.is_masked_in_vault(name, text)
+                });
+                secrets.add_parts(
+                    &format!("{name} of {owner}"),
+                    texts.into_iter().map(str::to_owned).collect(),
+                );
+            }
+        }
+        secrets.build_search(&public);
+        secrets.public = public;
         secrets
+    }
+
+    /// A mask over `yes`, `5432` or `postgres` would hide much else, and show what the vault has.
+    pub(super) fn is_masked_in_vault(&self, name: &str, text: &str) -> bool {
+        let is_number = text.len() <= LONGEST_PLAIN_NUMBER && text.parse::<f64>().is_ok();
+        let is_plain = text.trim().is_empty() || is_switch(text) || is_number || self.shown.contains(text);
+        !is_plain || self.parts_of(name, text).iter().any(|part| part == text)
     }
 
     /// Returns whether the value has a secret.
@@ -64,7 +97,7 @@ impl InventorySecrets {
         is_secret
     }
 
-    fn add_parts(&mut self, origin: &str, parts: Vec<String>) {
+    pub(super) fn add_parts(&mut self, origin: &str, parts: Vec<String>) {
         let numbered = (1..).map(|number| match number {
             1 => origin.to_owned(),
             _ => format!("{origin} ({number})"),
@@ -77,19 +110,14 @@ impl InventorySecrets {
         }
     }
 
-    fn build_search(&mut self, inventory: &Inventory) {
+    pub(super) fn build_search(&mut self, public: &HashSet<String>) {
         if self.origins.is_empty() {
             return;
         }
-        // With `vagrant:vagrant`, a mask over the login would give the password away, and hide what people need.
-        let logins = inventory.nodes().filter_map(|node| node.login.user.as_deref());
-        let nodes = inventory.nodes().map(|node| node.name.as_str());
-        let public: HashSet<&str> = logins.chain(nodes).chain(inventory.group_names()).collect();
         for secret in self.origins.keys() {
             let mut seen = HashSet::new();
             for (form, text) in forms(secret).enumerate() {
-                let is_public = public.contains(text.as_str()) || text == inventory.name;
-                if text.len() >= SHORTEST && !is_public && seen.insert(text.clone()) {
+                if text.len() >= SHORTEST && !public.contains(&text) && seen.insert(text.clone()) {
                     let secret = secret.clone();
                     self.patterns.push(Pattern { text, secret, form });
                 }
@@ -106,7 +134,76 @@ impl InventorySecrets {
     }
 }
 
+fn words_of(text: &str) -> impl Iterator<Item = &str> {
+    let words = text.split(|letter| !is_name_letter(letter));
+    words.filter(|word| word.len() >= SHORTEST)
+}
+
+/// The words of the runbook, and of what the inventory has outside of vaults.
+fn shown_words(inventory: &Inventory) -> HashSet<String> {
+    let is_plain = |typed: Option<&Typed>| typed.is_none_or(|typed| typed.secret_texts().is_empty());
+    let layers = &inventory.layers;
+    let mut texts: Vec<&str> = inventory
+        .nodes()
+        .filter_map(|node| node.address.as_deref())
+        .collect();
+    if inventory.has_vault_texts() {
+        let of_nodes = layers.layers.iter().flat_map(|layer| {
+            let plain = layer
+                .values
+                .iter()
+                .filter(|(name, _)| is_plain(layer.typed.get(*name)));
+            plain.filter_map(|(_, value)| match value {
+                Assigned::Text(text) => Some(text.as_str()),
+                _ => None,
+            })
+        });
+        let constants = inventory
+            .variables
+            .iter()
+            .filter(|(name, _)| is_plain(layers.typed_constants.get(*name)));
+        texts.extend(of_nodes.chain(constants.map(|(_, text)| text.as_str())));
+    }
+    texts.extend(
+        inventory
+            .installation
+            .services
+            .iter()
+            .map(|service| service.name.as_str()),
+    );
+    let words = texts.iter().flat_map(|text| words_of(text).chain([*text]));
+    words
+        .map(str::to_owned)
+        .chain(inventory.shown_words.iter().cloned())
+        .collect()
+}
+
 impl Inventory {
+    /// Each with its owner.
+    fn typed_values(&self) -> impl Iterator<Item = (&str, &BTreeMap<String, Typed>)> {
+        let of_nodes = self
+            .layers
+            .layers
+            .iter()
+            .map(|layer| (layer.owner.as_str(), &layer.typed));
+        of_nodes.chain([("the cluster", &self.layers.typed_constants)])
+    }
+
+    fn has_vault_texts(&self) -> bool {
+        let mut values = self.typed_values().flat_map(|(_, typed)| typed.values());
+        values.any(|value| !value.secret_texts().is_empty())
+    }
+
+    /// Notes the words of a runbook, which are not masked for being in a vault.
+    pub(crate) fn note_runbook(self: &mut Arc<Self>, text: &str) {
+        // A template may open the vault of a role.
+        if self.has_vault_texts() || text.contains("template") {
+            let inventory = Arc::make_mut(self);
+            inventory.shown_words = words_of(text).map(str::to_owned).collect();
+            inventory.known_secrets = Default::default();
+        }
+    }
+
     pub(crate) fn secrets(&self) -> &Arc<InventorySecrets> {
         let find = || Arc::new(InventorySecrets::of(self));
         self.known_secrets.0.get_or_init(find)

@@ -5,18 +5,20 @@
 //! whatever command, message or output it has become a part of.
 
 mod collect;
+mod learned;
 mod moved;
 mod quoted_lines;
 mod recognise;
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::fmt;
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use aho_corasick::AhoCorasick;
 
+pub(crate) use learned::{LOST_SECRET, is_learned};
 pub(crate) use moved::old_name;
 pub(super) use quoted_lines::without_secrets;
 pub(crate) use recognise::Marks;
@@ -43,6 +45,12 @@ pub(crate) struct InventorySecrets {
     /// What is searched for, sorted by text.
     patterns: Vec<Pattern>,
     search: Option<AhoCorasick>,
+    /// The names of hosts, groups and logins, which are never masked.
+    public: HashSet<String>,
+    /// The words that the runbook or the inventory shows anyway. One that a vault has, too, is not masked.
+    shown: HashSet<String>,
+    /// The next secret that a run has learned.
+    later: OnceLock<Box<InventorySecrets>>,
 }
 
 struct Pattern {
@@ -91,20 +99,37 @@ pub(crate) fn form_of(secret: &str, form: usize) -> Option<String> {
 
 impl InventorySecrets {
     pub fn is_empty(&self) -> bool {
-        self.origins.is_empty()
+        self.origins.is_empty() && self.later.get().is_none()
+    }
+
+    /// These, and then each that was learned.
+    fn links(&self) -> impl Iterator<Item = &InventorySecrets> {
+        std::iter::successors(Some(self), |link| link.later.get().map(|later| &**later))
     }
 
     /// All texts that are masked.
     pub fn patterns(&self) -> impl Iterator<Item = &str> {
-        self.patterns.iter().map(|it| it.text.as_str())
+        self.links()
+            .flat_map(|link| &link.patterns)
+            .map(|pattern| pattern.text.as_str())
     }
 
     /// The secret that was read at a place.
     pub fn at(&self, origin: &str) -> Option<&str> {
-        self.by_origin.get(origin).map(|secret| &**secret)
+        self.links()
+            .find_map(|link| link.by_origin.get(origin))
+            .map(|secret| &**secret)
     }
 
+    /// In the order of the text. Of two that overlap, the first and longest counts.
     pub fn occurrences<'a>(&'a self, text: &'a str) -> impl Iterator<Item = Occurrence<'a>> {
+        let mut all: Vec<Occurrence<'a>> = self.links().flat_map(|link| link.own_occurrences(text)).collect();
+        all.sort_by_key(|found| (found.range.start, std::cmp::Reverse(found.range.end)));
+        all.dedup_by(|later, first| later.range.start < first.range.end);
+        all.into_iter()
+    }
+
+    fn own_occurrences<'a>(&'a self, text: &'a str) -> impl Iterator<Item = Occurrence<'a>> {
         let found = self.search.iter().flat_map(move |search| search.find_iter(text));
         found.map(|found| {
             let pattern = &self.patterns[found.pattern()];
@@ -118,7 +143,8 @@ impl InventorySecrets {
     }
 
     pub fn occur_in(&self, text: &str) -> bool {
-        self.occurrences(text).next().is_some()
+        self.links()
+            .any(|link| link.own_occurrences(text).next().is_some())
     }
 
     /// The parts of a value that are secret by its own name or form.
@@ -155,11 +181,13 @@ impl InventorySecrets {
 
     /// Replaces each secret in a text by `***`. Returns whether there was one.
     pub fn mask(&self, text: &mut String) -> bool {
-        if self.patterns.is_empty() {
+        if self.is_empty() {
             return false;
         }
         let whole = self.occurrences(text).map(|it| it.range);
-        let mut ranges: Vec<Range<usize>> = whole.chain(self.cut_secrets(text)).collect();
+        let mut ranges: Vec<Range<usize>> = whole
+            .chain(self.links().flat_map(|link| link.cut_secrets(text)))
+            .collect();
         if ranges.is_empty() {
             return false;
         }

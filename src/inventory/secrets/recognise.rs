@@ -128,10 +128,15 @@ fn looks_made_up(text: &str) -> bool {
     text.len() >= 7 && has_word && has_other && !is_name && !text.contains(char::is_whitespace)
 }
 
+pub(super) fn is_switch(text: &str) -> bool {
+    SWITCHES
+        .split(' ')
+        .any(|switch| text.eq_ignore_ascii_case(switch))
+}
+
 /// Whether a whole text is a secret, given what its name says.
 fn is_secret(hint: Hint, text: &str) -> bool {
     let begins = |starts: &[&str]| starts.iter().any(|it| text.starts_with(it));
-    let is_switch = || SWITCHES.split(' ').any(|it| text.eq_ignore_ascii_case(it));
     // Base64 and passwords may begin with a slash too, but they have capitals and no dots.
     let is_path = || {
         begins(&["/", "~/", "./", "../"])
@@ -144,7 +149,8 @@ fn is_secret(hint: Hint, text: &str) -> bool {
         text.split_once("://")
             .is_some_and(|(scheme, _)| scheme.chars().all(is_name_letter))
     };
-    let is_plain = || is_switch() || is_path() || (is_url() && (hint < Hint::Key || !has_key_material(text)));
+    let is_plain =
+        || is_switch(text) || is_path() || (is_url() && (hint < Hint::Key || !has_key_material(text)));
     let is_mode = || text.len() == 4 && text.starts_with('0') && text.chars().all(|it| it.is_digit(8));
     let is_public =
         || begins(&["ssh-", "ecdsa-"]) || text.contains("PUBLIC KEY") || text.contains("CERTIFICATE-");

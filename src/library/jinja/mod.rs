@@ -1,217 +1,183 @@
-//! Renders a Jinja2 template as Ansible's `template` module does.
+//! Renders a Jinja2 template to the bytes that Ansible's `template` module writes, or refuses it.
+//!
+//! minijinja parses. Its engine has Rust's values, and lets an undefined one pass through filters, lists and comparisons.
+//! So the tree is evaluated here, with Python's values, and whatever is not known to be the same is refused.
 
+mod arguments;
+mod data;
+mod expressions;
+mod facts;
+mod fault;
 mod filters;
+mod format;
+mod methods;
+mod operators;
+mod pattern;
+mod predicates;
+mod print;
+mod renderer;
+mod source;
+mod statements;
+#[cfg(test)]
+mod tests;
 mod variables;
 
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, LazyLock};
 
-use minijinja::syntax::SyntaxConfig;
-use minijinja::{AutoEscape, Environment, Error, ErrorKind, UndefinedBehavior};
-use regex::Regex;
+use typed_arena::Arena;
 
 use super::LocalFiles;
-use crate::inventory::{Inventory, NodeName};
-use crate::value::Value;
+use crate::inventory::{Inventory, NodeName, NodeSet};
+use data::{Data, View};
+pub(crate) use facts::{FACTS_COMMAND, Facts, HostFacts};
+use fault::{Fault, FaultKind};
+use filters::Lookup;
+use renderer::Renderer;
 use variables::Variables;
-
-/// The most instructions of one template: a few seconds, and enough for a loop over 1,000 hosts inside another.
-const FUEL: u64 = 100_000_000;
-
-/// A first line that sets options of the engine.
-const HEADER: &str = "#jinja2:";
+pub(crate) use variables::{RunbookValue, Sources};
 
 pub(crate) struct Rendering {
     pub text: Result<String, RenderError>,
-    /// The template and its includes, as far as they were read.
+    /// The template, its includes and its files of variables, as far as they were read.
     pub files: Vec<PathBuf>,
-}
-
-/// Reads the files of one rendering, and lists them.
-struct Reader {
-    files: Arc<dyn LocalFiles>,
-    read: Sender<PathBuf>,
-}
-
-impl Reader {
-    fn read(&self, path: &Path) -> std::io::Result<String> {
-        let file = self.files.text(path)?;
-        // The receiver outlives the rendering.
-        let _ = self.read.send(path.to_owned());
-        Ok(as_jinja_reads(&file.text))
-    }
+    /// Whether it has read a secret. A filter may have made anything of that, so all of the text is then secret.
+    pub is_secret: bool,
 }
 
 /// Why a template gives no text.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub(crate) enum RenderError {
+    #[error("{0}")]
     Unreadable(String),
-    /// It needs a value of the runbook that is not measured.
+    /// It needs a value that is not known here.
+    #[error("{0}")]
     Unmeasured(String),
+    /// It needs the facts of these hosts, and perhaps more after that.
+    #[error("{0}")]
+    LacksFacts(String, NodeSet),
     /// The message, and advice.
+    #[error("{0}")]
     Faulty(String, Option<&'static str>),
 }
 
-/// `values` are the runbook's variables, the oldest first.
+impl Rendering {
+    pub fn failed(error: RenderError) -> Rendering {
+        Rendering {
+            text: Err(error),
+            files: Vec::new(),
+            is_secret: false,
+        }
+    }
+}
+
+/// `vars` are files of variables, as a play's `vars_files`.
 pub(crate) fn render(
     file: &str,
-    files: &Arc<dyn LocalFiles>,
-    inventory: &Arc<Inventory>,
-    node: &NodeName,
-    values: &[(&str, &Value)],
+    vars: &[PathBuf],
+    files: &dyn LocalFiles,
+    sources: Sources<'_>,
 ) -> Rendering {
-    let (read, paths) = channel();
-    let reader = Reader {
-        files: files.clone(),
-        read,
-    };
-    Rendering {
-        text: render_text(file, reader, inventory, node, values),
-        files: paths.try_iter().collect(),
-    }
+    try_render(file, vars, files, sources).unwrap_or_else(Rendering::failed)
 }
 
-fn render_text(
+fn try_render(
     file: &str,
-    reader: Reader,
-    inventory: &Arc<Inventory>,
-    node: &NodeName,
-    values: &[(&str, &Value)],
-) -> Result<String, RenderError> {
+    vars: &[PathBuf],
+    files: &dyn LocalFiles,
+    sources: Sources<'_>,
+) -> Result<Rendering, RenderError> {
+    let path = Path::new(file);
     let unreadable = |error| RenderError::Unreadable(format!("the template {file} cannot be read: {error}"));
-    let whole = reader.read(Path::new(file)).map_err(unreadable)?;
-    let (options, source) = match whole.strip_prefix(HEADER) {
-        Some(rest) => rest.split_once('\n').unwrap_or((rest, "")),
-        None => ("", whole.as_str()),
-    };
-    let faulty = |why| RenderError::Faulty(format!("{file}:1: {why}"), None);
-    let environment = make_environment(read_options(options).map_err(faulty)?, file, reader);
-    let variables = Variables::new(environment, inventory.clone(), values);
-    let skipped = usize::from(source.len() < whole.len());
-    let mut source = source.to_owned();
-    loop {
-        let error = match variables
-            .environment
-            .render_named_str(file, &source, variables.of(node))
-        {
-            Ok(text) => return Ok(with_line_ends(text, &source)),
-            Err(error) => error,
-        };
-        if let Some(why) = variables.unmeasured.get() {
-            return Err(RenderError::Unmeasured(format!(
-                "the template {file} needs {why}"
-            )));
-        }
-        match allow_chain(&source, &error).filter(|_| error.name() == Some(file)) {
-            Some(edited) => source = edited,
-            None => return Err(explain(&error, (file, skipped), node)),
-        }
+    let template = files.text(path).map_err(unreadable)?;
+    let mut variables = Variables::new(sources);
+    let role = role_of(path);
+    variables.role = role
+        .map(|role| files.role(role))
+        .transpose()
+        .map_err(RenderError::Unreadable)?;
+    for file in vars {
+        variables
+            .files
+            .push(files.variables(file).map_err(RenderError::Unreadable)?);
     }
-}
+    let of_role = variables
+        .role
+        .iter()
+        .flat_map(|role| [&role.defaults, &role.vars]);
+    let of_variables = of_role
+        .chain(variables.files.iter().map(|file| &**file))
+        .flat_map(|file| &file.paths);
+    let mut read: Vec<PathBuf> = of_variables.map(PathBuf::from).chain([path.to_owned()]).collect();
 
-/// Unlike the engine, Jinja2 writes each line end as a feed, and keeps the one after `{% raw %}`.
-fn as_jinja_reads(source: &str) -> String {
-    static RAW: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"(\{%[-+]?\s*raw\s*)%\}").expect("it is valid"));
-    RAW.replace_all(&source.replace("\r\n", "\n"), "$1+%}")
-        .into_owned()
-}
-
-/// Ansible puts back the line ends that the engine has dropped at the end.
-fn with_line_ends(text: String, source: &str) -> String {
-    let count = |text: &str| text.len() - text.trim_end_matches('\n').len();
-    let missing = count(source).saturating_sub(count(&text));
-    text + &"\n".repeat(missing)
-}
-
-/// In Ansible, `a.b is defined` and `a.b | default(1)` work without `a`. The engine is either that lenient everywhere, or
-/// nowhere. So this gives the lookup that has failed an empty table to look into.
-fn allow_chain(source: &str, error: &Error) -> Option<String> {
-    static CHAIN: LazyLock<Regex> = LazyLock::new(|| {
-        let (key, test) = (
-            r"\.\w+|\[[^\[\]]+\]",
-            r"\|\s*(default|d)\b|is\s+(not\s+)?(un)?defined\b",
-        );
-        Regex::new(&format!(
-            r"(?<name>\w+)(?<keys>({key})+)\s*({test})|(?<key>{key})"
+    let texts = Arena::new();
+    let templates = Arena::new();
+    let renderer = Renderer::new(variables, files, include_folders(path, role), &texts, &templates);
+    let text = renderer.render_file(file, &template.text);
+    let wanted = renderer.variables.wanted_facts.take();
+    let text = if wanted.is_empty() {
+        text.map_err(|fault| explain(fault, file, sources.node))
+    } else {
+        Err(RenderError::LacksFacts(
+            format!("the template {file} needs the facts of {wanted}"),
+            wanted,
         ))
-        .expect("it is valid")
-    });
-    let failed = error
-        .range()
-        .filter(|_| error.kind() == ErrorKind::UndefinedError)?;
-    let chains = CHAIN
-        .captures_iter(source)
-        .filter_map(|it| it.name("name").zip(it.name("keys")));
-    let (name, keys) = chains
-        .into_iter()
-        .find(|(_, keys)| keys.start() < failed.end && failed.end <= keys.end())?;
-    let lookups = CHAIN.find_iter(keys.as_str());
-    let lenient = lookups.fold(name.as_str().to_owned(), |table, key| {
-        format!("({table}|d({{}})){}", key.as_str())
-    });
-    let is_whole = !source[..name.start()].ends_with('.');
-    is_whole.then(|| [&source[..name.start()], &lenient, &source[keys.end()..]].concat())
-}
-
-fn read_options(options: &str) -> Result<SyntaxConfig, String> {
-    let mut syntax = SyntaxConfig::builder();
-    syntax.trim_blocks(true);
-    for option in options.split(',').filter(|it| !it.trim().is_empty()) {
-        let (name, value) = option.split_once(':').unwrap_or((option, ""));
-        let is_on = value
-            .trim()
-            .trim_matches(['"', '\''])
-            .eq_ignore_ascii_case("true");
-        match name.trim() {
-            "trim_blocks" => syntax.trim_blocks(is_on),
-            "lstrip_blocks" => syntax.lstrip_blocks(is_on),
-            other => return Err(format!("the option `{other}` is not supported")),
-        };
-    }
-    syntax.build().map_err(|error| error.to_string())
-}
-
-fn make_environment(syntax: SyntaxConfig, file: &str, reader: Reader) -> Environment<'static> {
-    let mut environment = Environment::new();
-    environment.set_syntax(syntax);
-    environment.set_debug(true);
-    environment.set_fuel(Some(FUEL));
-    environment.set_undefined_behavior(UndefinedBehavior::Strict);
-    environment.set_auto_escape_callback(|_| AutoEscape::None);
-    environment.set_unknown_method_callback(minijinja_contrib::pycompat::unknown_method_callback);
-    environment.set_formatter(|out, state, value| match value.is_none() {
-        true => Ok(()),
-        false => minijinja::escape_formatter(out, state, value),
-    });
-    let folder = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
-    environment.set_loader(move |name| {
-        let beside = reader.read(&folder.join(name));
-        Ok(beside.or_else(|_| reader.read(Path::new(name))).ok())
-    });
-    filters::add_to(&mut environment);
-    environment
-}
-
-/// `skipped` lines of the file come before the text that was rendered.
-fn explain(error: &Error, (file, skipped): (&str, usize), node: &NodeName) -> RenderError {
-    let mut error = error;
-    while let Some(inner) = std::error::Error::source(error).and_then(|it| it.downcast_ref::<Error>()) {
-        error = inner;
-    }
-    let name = error.name().unwrap_or(file);
-    let line = error.line().unwrap_or(1) + if name == file { skipped } else { 0 };
-    let written = error.template_source().zip(error.range());
-    let written = written
-        .and_then(|(source, range)| source.get(range))
-        .unwrap_or_default();
-    let why = match (error.kind(), error.detail()) {
-        (ErrorKind::UndefinedError, None) => format!("`{written}` is undefined"),
-        (_, Some(detail)) => detail.to_owned(),
-        (kind, None) => kind.to_string(),
     };
-    let help = (error.kind() == ErrorKind::UndefinedError && why.contains("ansible_"))
-        .then_some("quorate gathers no facts; measure one before the template, as in: let ansible_hostname = probe \"hostname -s\"");
-    RenderError::Faulty(format!("{name}:{line}: {why} (for {node})"), help)
+    read.extend(renderer.read.take());
+    Ok(Rendering {
+        text,
+        files: read,
+        is_secret: renderer.variables.has_read_secret.get(),
+    })
+}
+
+/// The folder of the role that has this template.
+fn role_of(template: &Path) -> Option<&Path> {
+    let is_in_roles = |role: &&Path| role.ancestors().skip(1).any(|folder| folder.ends_with("roles"));
+    let folders = template
+        .ancestors()
+        .filter(|folder| folder.ends_with("templates"));
+    folders.filter_map(Path::parent).filter(is_in_roles).last()
+}
+
+/// The working folder stands for the playbook's.
+fn include_folders(template: &Path, role: Option<&Path>) -> Vec<PathBuf> {
+    let bases = role.into_iter().chain([Path::new("")]).chain(template.parent());
+    bases
+        .flat_map(|base| [base.join("templates"), base.to_owned()])
+        .collect()
+}
+
+fn explain(fault: Fault, file: &str, node: &NodeName) -> RenderError {
+    if fault.kind == FaultKind::Unknown {
+        return RenderError::Unmeasured(format!("the template {file} needs {}", fault.why));
+    }
+    let place = fault.place.unwrap_or_else(|| format!("{file}:1"));
+    RenderError::Faulty(format!("{place}: {} (for {node})", fault.why), fault.help)
+}
+
+/// The text of a variable of the inventory that is written in Jinja2, such as an `ansible_host`.
+pub(crate) fn expand_variable(inventory: &Inventory, node: &NodeName, name: &str) -> Result<String, String> {
+    let sources = Sources {
+        inventory,
+        node,
+        values: &[],
+        facts: &Facts::new(),
+    };
+    let texts = Arena::new();
+    let templates = Arena::new();
+    let renderer = Renderer::new(
+        Variables::new(sources),
+        &super::NoFiles,
+        Vec::new(),
+        &texts,
+        &templates,
+    );
+    let text = match renderer.force(&renderer.variables.find(&View::Own, name)) {
+        Ok(Data::None) => Ok(String::new()),
+        value => value.and_then(|value| renderer.print(&value)),
+    };
+    if !renderer.variables.wanted_facts.borrow().is_empty() {
+        return Err("it needs facts".to_owned());
+    }
+    text.map_err(|fault| fault.why)
 }

@@ -34,7 +34,7 @@ mod sudoers;
 mod target;
 mod text;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -48,7 +48,9 @@ use super::output::OutputFile;
 use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
 use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
-use crate::inventory::{Inventory, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login};
+use crate::inventory::{
+    Inventory, LOST_SECRET, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login,
+};
 use crate::library::{UNIT_PROGRAM, searches_processes};
 use crate::messages;
 use crate::shell::{Script, WARNING_MARK, correct_status};
@@ -98,6 +100,8 @@ pub struct SshTransport {
     cut: CutHosts,
     ahead: ReadAhead,
     secret_settings: SecretSettings,
+    /// How many of the secrets that the run has learned the tee knows.
+    learned: Cell<usize>,
     mark: String,
     tee: Arc<Tee>,
     passthrough: Option<Arc<Passthrough>>,
@@ -107,7 +111,7 @@ impl SshTransport {
     /// Stands before the nodes of an inventory; nothing is connected yet.
     pub fn new(inventory: Arc<Inventory>, options: SshOptions) -> SshTransport {
         let secrets = Rc::clone(&options.secrets);
-        options.tee.add_secrets(inventory.secrets());
+        options.tee.hide(inventory.secrets().patterns());
         SshTransport {
             cut: CutHosts::new(inventory.installation.reboot_limit()),
             ahead: ReadAhead::default(),
@@ -119,6 +123,7 @@ impl SshTransport {
             proved: RefCell::default(),
             limited: RefCell::default(),
             secret_settings: SecretSettings::default(),
+            learned: Cell::new(0),
             mark: new_mark(),
             tee: options.tee,
             passthrough: None,
@@ -573,6 +578,11 @@ impl Transport for SshTransport {
         if let Some(outcome) = self.ahead.take(request) {
             return Ok(outcome);
         }
+        let secrets = self.inventory.secrets();
+        let (new, count) = secrets.learned_after(self.learned.get());
+        self.tee.hide(new.into_iter());
+        self.learned.set(count);
+        refuse_lost_secret(request)?;
         let mut outcome = match &request.node {
             None if !self.has_secret(&request.command) => self.local.carry_out(request).await?,
             None => self.carry_out_here(request, "this machine").await?,
@@ -580,9 +590,30 @@ impl Transport for SshTransport {
         };
         outcome.status = correct_status(&request.command, outcome.status, &outcome.errors);
         let outcome = outcome.without(&self.secret_settings.hidden());
+        // Before the journal gets it.
+        if let Some(name) = &request.command.prints_secret {
+            secrets.learn_output(name, &outcome.output);
+        }
         self.ahead.keep(request, &outcome);
         Ok(outcome)
     }
+}
+
+fn refuse_lost_secret(request: &Request) -> Result<(), TransportError> {
+    let given = request
+        .command
+        .secrets
+        .iter()
+        .map(|(_, secret)| secret)
+        .chain(request.input.iter().map(|input| &input.text));
+    let mut texts = given.map(Secret::reveal).chain([request.command.as_str()]);
+    if texts.any(|text| text.contains(LOST_SECRET)) {
+        return Err(TransportError::Refused {
+            why: "this step needs the secret of a `let`, which no journal keeps, and its command does not give it again".to_owned(),
+            help: "start a new run".to_owned(),
+        });
+    }
+    Ok(())
 }
 
 impl SshTransport {

@@ -17,18 +17,18 @@ nodes.d = { connection = "local" }
 "#;
 
 impl Place {
-    fn with_hosts() -> Place {
+    pub(super) fn with_hosts() -> Place {
         let place = Place::new();
         let own = place.folder.path().file_name().expect("it has a name").display();
         place.write("cluster.toml", format!("name = \"c{own}\"{HOSTS}"));
         place
     }
 
-    fn read(&self, name: &str) -> Option<String> {
+    pub(super) fn read(&self, name: &str) -> Option<String> {
         fs::read_to_string(self.folder.path().join(name)).ok()
     }
 
-    fn write_below(&self, name: &str, text: &str) {
+    pub(super) fn write_below(&self, name: &str, text: &str) {
         let folder = self
             .folder
             .path()
@@ -142,7 +142,7 @@ fn a_rendered_secret_reaches_only_its_file() {
         shown += &(told.out + &told.err);
     }
     shown += &place.run(&["expand", "it"]).ends(0).out;
-    assert!(shown.contains("+port=4"), "{shown}");
+    assert!(!shown.contains("port=4"), "{shown}");
     for file in files_below(&place.folder.path().join("state")) {
         shown += &String::from_utf8_lossy(&fs::read(file).unwrap_or_default());
     }
@@ -204,7 +204,6 @@ fn a_project_is_read_where_it_lies() {
             "{ ansible_host: 127.0.0.8, ansible_port: 2202 }",
         ),
         ("group_vars/all/main.yml", "ansible_host: 127.0.0.1"),
-        ("group_vars/all/vault.yml", "$ANSIBLE_VAULT;1.1;AES256\n3031\n"),
         ("group_vars/web.yml", "ansible_port: 2203"),
         ("host_vars/w2.yml", "ansible_host: 127.0.0.2"),
     ];
@@ -220,25 +219,6 @@ fn a_project_is_read_where_it_lies() {
     ] {
         let expected = serde_json::json!({"address": address, "port": port, "user": user, "key": "keys/id", "connection": "ssh"});
         assert_eq!(shown["hosts"][host], expected);
-    }
-}
-
-#[test]
-fn a_vault_may_override_a_secret() {
-    let place = Place::new();
-    place.write_below("inventory/hosts", "[web]\nw1\n");
-    place.write_below("group_vars/web/main.yml", "{ db_password: changeme, port: 80 }");
-    place.write_below("group_vars/web/vault.yml", "$ANSIBLE_VAULT;1.1;AES256\n3031\n");
-    place.write("it.runbook", r#"on web < template "it.j2" to "/etc/it" >"#);
-    for (text, code) in [
-        ("{{ port }}", 0),
-        ("{{ db_password }}", 1),
-        ("{{ vault_key | default('') }}", 1),
-    ] {
-        place.write("it.j2", text);
-        place
-            .run(&["run", "it", "-i", "inventory/hosts", "--sim"])
-            .ends(code);
     }
 }
 

@@ -1,6 +1,7 @@
 //! The command as people type it: its output, its errors and its exit codes.
 
 mod absence;
+mod ansible;
 mod check;
 mod diff;
 mod diff_mutants;
@@ -14,6 +15,7 @@ mod plan;
 mod rehearse;
 mod resume_changes;
 mod run;
+mod secrets;
 mod streams;
 mod texts;
 mod values;

@@ -199,11 +199,11 @@ fn what_one_host_wants_is_refused_only_there() {
         ("ansible_connection=winrm", "its connection type is `winrm`"),
         (
             "ansible_host='{{ name }}.example.com'",
-            "its `ansible_host` is an Ansible template",
+            "its `ansible_host` is a template without a value",
         ),
         (
             "ansible_port='{{ port }}'",
-            "its `ansible_port` is an Ansible template",
+            "its `ansible_port` is a template without a value",
         ),
     ];
     for (variable, expected) in cases {

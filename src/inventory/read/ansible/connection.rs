@@ -27,7 +27,7 @@ pub(super) const CONNECTION: [&str; 12] = [
 ///
 /// # Errors
 ///
-/// [`InventoryError::Refused`] for a variable that is not of its kind. One that only Ansible can read, or another way
+/// [`InventoryError::Refused`] for a variable that is not of its kind. One that has no value, or another way
 /// than ssh or this machine itself, is the host's [`refusal`](crate::inventory::Login::refusal).
 ///
 /// # Source
@@ -39,15 +39,10 @@ pub(super) fn read_connection(node: &mut Node, known: &BTreeMap<&str, &Tree>) ->
     // A host that no runbook uses costs nobody the others.
     let unreadable = CONNECTION.iter().find_map(|name| {
         let value = known.get(name)?;
-        let shown = match &value.kind {
-            Kind::Text(text) => format!(", `{text}`"),
-            _ => String::new(),
-        };
-        Some((*name, value.unreadable()?, shown))
+        Some(format!("its `{name}` is {}", value.unreadable()?))
     });
-    if let Some((name, why, shown)) = unreadable {
-        let why = format!("its `{name}` is {why}{shown}, which only Ansible can read; write a literal value");
-        node.login.refusal = Some(why);
+    if unreadable.is_some() {
+        node.login.refusal = unreadable;
         return Ok(());
     }
     // The last that is there.

@@ -1,9 +1,12 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
+use indexmap::IndexMap;
+
 use super::hosts::without_zone;
 use crate::inventory::cluster::why_not_a_name;
 use crate::inventory::read::source::SourceRange;
 use crate::inventory::read::tree::{Kind, Tree};
+use crate::inventory::read::yaml::Repeats;
 use crate::inventory::{InventoryError, NodeName, read::tree};
 
 /// Variables by their names.
@@ -13,6 +16,7 @@ pub(super) type Variables = BTreeMap<String, Tree>;
 pub(in crate::inventory::read) struct Draft {
     pub groups: Vec<Group>,
     pub hosts: Vec<Host>,
+    pub repeats: Repeats,
     group_places: HashMap<String, usize>,
     host_places: HashMap<String, usize>,
 }
@@ -59,6 +63,7 @@ impl Draft {
         let mut draft = Draft {
             groups: vec![group("all"), group("ungrouped")],
             hosts: Vec::new(),
+            repeats: Repeats::default(),
             group_places: HashMap::from([("all".to_owned(), ALL), ("ungrouped".to_owned(), UNGROUPED)]),
             host_places: HashMap::new(),
         };
@@ -259,7 +264,7 @@ impl Draft {
     }
 
     /// The hosts of each group as Ansible lists them: its own, then those of its groups, level by level. Some come twice.
-    pub fn list_hosts(&self) -> BTreeMap<String, Vec<NodeName>> {
+    pub fn list_hosts(&self) -> IndexMap<String, Vec<NodeName>> {
         let list = |top: usize| {
             let (mut groups, mut seen) = (VecDeque::from([top]), BTreeSet::new());
             let mut hosts = Vec::new();

@@ -1,8 +1,9 @@
 use super::draft::Draft;
 use super::yaml::{check_text, entries};
 use crate::inventory::InventoryError;
-use crate::inventory::read::source::Surroundings;
-use crate::inventory::read::tree::{Key, Kind, Tree, read_json};
+use crate::inventory::read::source::{Source, Surroundings};
+use crate::inventory::read::tree::{Key, Kind, Tree};
+use crate::inventory::read::yaml::read_json;
 
 /// Reads what a program printed for `--list` into `draft`; `program` is its path, for the
 /// variables of each host when `_meta` does not bring them along.
@@ -55,7 +56,7 @@ pub(super) fn read_list(
                 let text = surroundings.run(path, &["--host", &host])?;
                 if !text.trim().is_empty() {
                     let name = format!("{path} --host {host}");
-                    set_variables(draft, &host, &read_json(&name, &text)?)?;
+                    set_variables(draft, &host, &read_json(&Source::new(&name, text))?)?;
                 }
             }
             (None, None) => {}

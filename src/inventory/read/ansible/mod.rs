@@ -10,24 +10,32 @@ mod hosts;
 mod ini;
 mod list;
 mod literal;
+mod role;
+mod tasks;
 mod variables;
+mod vault;
 mod yaml;
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::source::{Source, SourceRange, Surroundings};
 use super::tree::{Kind, Tree};
+use crate::inventory::logins::BECOME_PASSWORD;
 use crate::inventory::node::is_environment_name;
 use crate::inventory::secrets::Marks;
 use crate::inventory::variables::{Assigned, Layer, Layers, written_name};
-use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet};
+use crate::inventory::{Inventory, InventoryError, Node, NodeName, NodeSet, Unread};
 use draft::{ALL, Variables};
-use variables::VariableFolder;
+use variables::VariableReader;
 
 pub(super) use draft::Draft;
 pub(super) use etc_hosts::is_hosts_line;
 pub(super) use hosts::is_ipv6;
-pub(super) use variables::{ending_of, join_path, read_tree};
+pub(crate) use role::{Role, VariableFile, read_role, read_variable_file};
+pub(super) use variables::{ending_of, join_path, read_tree, refuse_vault};
+pub(crate) use vault::decrypt;
+pub(super) use vault::open_source;
 pub(super) use yaml::SECTIONS;
 
 /// Variables of `all` that speak of the cluster as a whole.
@@ -87,102 +95,236 @@ pub(super) fn finish(
     surroundings: &dyn Surroundings,
 ) -> Result<Inventory, InventoryError> {
     draft.settle();
-    let of_groups = VariableFolder::open(base, "group_vars", surroundings)?;
-    let of_hosts = VariableFolder::open(base, "host_vars", surroundings)?;
-    let of_hosts_here = VariableFolder::open_here(base, "host_vars", surroundings)?;
-    let read_groups = |folder: VariableFolder<'_>| -> Result<Vec<Variables>, InventoryError> {
-        draft
-            .groups
-            .iter()
-            .map(|group| folder.read(&group.name))
-            .collect()
-    };
-    let mut from_files = read_groups(of_groups)?;
-    let mut from_here = read_groups(VariableFolder::open_here(base, "group_vars", surroundings)?)?;
-    from_files[ALL].append(&mut from_here[ALL]);
+    let settings = surroundings.ansible()?;
+    check_group_names(&draft, settings.renames_groups.as_deref(), base)?;
+    let inline = draft.groups.iter_mut().map(|group| &mut group.variables);
+    let inline = inline.chain(draft.hosts.iter_mut().map(|host| &mut host.variables));
+    for value in inline.flat_map(BTreeMap::values_mut) {
+        vault::open_values(value, surroundings);
+    }
+    let mut reader = VariableReader::of_inventory(surroundings)?;
+    reader.repeats = std::mem::take(&mut draft.repeats);
+    let of_files = FileVariables::read(&draft, base, &reader)?;
     let mut ranks = vec![0; draft.groups.len()];
     for (rank, group) in draft.order().into_iter().enumerate() {
         ranks[group] = rank;
     }
-    let (mut layers, mut marks) = (Layers::default(), Marks::default());
+    let mut layers = Layers::default();
+    let mut marks = Marks::default();
     let mut add = |layers: &mut Layers, owner: &str, variables: &Variables| {
         read_marks(variables, &mut marks).map(|()| layers.add(make_layer(owner, variables)))
     };
-    let (mut inline_layers, mut file_layers, mut layers_here) = (Vec::new(), Vec::new(), Vec::new());
+    // For each of the three places of a group's variables: those of each group, and their layer.
+    let mut rows: [Vec<(&Variables, Option<usize>)>; 3] = Default::default();
     for (at, group) in draft.groups.iter().enumerate() {
-        inline_layers.push(add(&mut layers, &group.name, &group.variables)?);
-        file_layers.push(add(&mut layers, &group.name, &from_files[at])?);
-        layers_here.push(add(&mut layers, &group.name, &from_here[at])?);
+        let places = [&group.variables, &of_files.groups[at], &of_files.groups_here[at]];
+        for (row, variables) in rows.iter_mut().zip(places) {
+            row.push((variables, add(&mut layers, &group.name, variables)?));
+        }
     }
 
-    let mut nodes = Vec::with_capacity(draft.hosts.len());
-    let mut root_for_modules = NodeSet::default();
+    let configured = configured_login(&settings.login);
+    let mut logins = Vec::with_capacity(draft.hosts.len());
     let mut members: Vec<Vec<NodeName>> = vec![Vec::new(); draft.groups.len()];
-    for host in &draft.hosts {
+    for (host, own) in draft.hosts.iter().zip(&of_files.hosts) {
         let mut within = draft.ancestors(host.groups.iter().copied());
         within.insert(ALL);
         let mut within = Vec::from_iter(within);
         within.sort_by_key(|group| ranks[*group]);
         let node = NodeName::from(host.name.as_str());
-        let mut own = of_hosts.read(&host.name)?;
-        own.extend(of_hosts_here.read(&host.name)?);
-        let inline = within
+        let mut stack: Vec<_> = rows
             .iter()
-            .map(|at| (&draft.groups[*at].variables, inline_layers[*at]));
-        let mut stack: Vec<(&Variables, Option<usize>)> = inline.collect();
-        stack.extend(within.iter().map(|at| (&from_files[*at], file_layers[*at])));
-        stack.extend(within.iter().map(|at| (&from_here[*at], layers_here[*at])));
-        for variables in [&host.variables, &own] {
+            .flat_map(|row| within.iter().map(|at| row[*at]))
+            .collect();
+        for variables in [&host.variables, own] {
             stack.push((variables, add(&mut layers, &host.name, variables)?));
         }
-        for layer in stack.iter().filter_map(|(_, layer)| *layer) {
+        let merged = if settings.merges_tables {
+            find_merged(&stack, &reader)
+        } else {
+            Variables::new()
+        };
+        let of_merged = add(&mut layers, &host.name, &merged)?;
+        for layer in stack.iter().filter_map(|(_, layer)| *layer).chain(of_merged) {
             layers.apply(layer, &node);
         }
+        let find = |name: &'static str| {
+            let mut from_top = stack
+                .iter()
+                .rev()
+                .map(|(variables, _)| *variables)
+                .chain([&configured]);
+            Some((
+                name,
+                Cow::Borrowed(from_top.find_map(|variables| variables.get(name))?),
+            ))
+        };
         let names = connection::CONNECTION
             .into_iter()
             .chain(BECOME)
+            .chain(BECOME_PASSWORD)
             .chain([ENVIRONMENT]);
-        let find = |name| Some((name, stack.iter().rev().find_map(|(it, _)| it.get(name))?));
-        let known: BTreeMap<&str, &Tree> = names.filter_map(find).collect();
-        nodes.push(Node {
-            aliases: host.aliases.clone(),
-            ..make_node(&node, &known)?
-        });
-        if becomes_root(&known) {
-            root_for_modules.insert(node.clone());
-        }
+        logins.push(names.filter_map(find).collect::<LoginVariables<'_>>());
         for group in within {
             members[group].push(node.clone());
         }
     }
-    check_addresses(&draft, &nodes)?;
-    let groups: BTreeMap<String, NodeSet> = draft
-        .groups
-        .iter()
-        .zip(members)
-        .map(|(group, members)| (group.name.clone(), members.into_iter().collect()))
-        .collect();
+    let names = draft.groups.iter().map(|group| group.name.clone());
+    let groups: BTreeMap<String, NodeSet> = names.zip(members.into_iter().map(NodeSet::from_iter)).collect();
+    layers.listed = draft.list_hosts();
+    layers.first_named = draft.hosts.iter().map(|host| host.name.as_str().into()).collect();
+    layers.locked_file = reader.locked.take();
 
     let of_all = |name: &str| {
-        from_files[ALL]
+        of_files.groups[ALL]
             .get(name)
             .or(draft.groups[ALL].variables.get(name))
     };
     let cluster = of_all(CLUSTER).map(|value| text_of(value, CLUSTER)).transpose()?;
     let system = of_all(SYSTEM).map(|value| text_of(value, SYSTEM)).transpose()?;
-    let built = Inventory::build(
-        cluster.as_deref().unwrap_or(name),
-        system.as_deref(),
-        nodes,
-        groups,
-        BTreeMap::new(),
-    );
-    let mut inventory = built.map_err(|error| locate(&draft, &of_all, error))?;
-    inventory.installation.root_for_modules = root_for_modules;
+    let build = |nodes: Vec<Node>, layers: Layers| {
+        let name = cluster.as_deref().unwrap_or(name);
+        let built = Inventory::build(name, system.as_deref(), nodes, groups.clone(), BTreeMap::new());
+        let mut inventory = built.map_err(|error| locate(&draft, &of_all, error))?;
+        inventory.layers = layers;
+        Ok::<Inventory, InventoryError>(inventory)
+    };
+    if logins
+        .iter()
+        .flatten()
+        .any(|(name, value)| is_expanded(name, value))
+    {
+        let hosts = layers.first_named.clone();
+        let without_logins = build(hosts.iter().cloned().map(Node::new).collect(), layers.clone())?;
+        for (node, login) in hosts.iter().zip(&mut logins) {
+            let expanded = expand_login(login, |name| surroundings.expand(&without_logins, node, name));
+            if let Some(layer) = layers.add(make_layer(node.as_str(), &expanded)) {
+                layers.apply(layer, node);
+            }
+        }
+    }
+    let mut nodes = Vec::with_capacity(draft.hosts.len());
+    let mut root_for_modules = NodeSet::default();
+    for (host, login) in draft.hosts.iter().zip(&logins) {
+        let known = login.iter().map(|(name, value)| (*name, &**value)).collect();
+        let node = make_node(&host.name.as_str().into(), &known)?;
+        if becomes_root(&known) {
+            root_for_modules.insert(node.name.clone());
+        }
+        nodes.push(Node {
+            aliases: host.aliases.clone(),
+            ..node
+        });
+    }
+    check_addresses(&draft, &nodes)?;
     layers.index_names();
-    layers.listed = draft.list_hosts();
-    (inventory.layers, inventory.secret_marks) = (layers, marks);
+    let mut inventory = build(nodes, layers)?;
+    inventory.installation.root_for_modules = root_for_modules;
+    inventory.secret_marks = marks;
     Ok(inventory)
+}
+
+/// What `group_vars` and `host_vars` have for each group and host of a draft.
+#[derive(Default)]
+struct FileVariables {
+    groups: Vec<Variables>,
+    /// Those of the working folder. For `all`, they are among the others.
+    groups_here: Vec<Variables>,
+    hosts: Vec<Variables>,
+}
+
+impl FileVariables {
+    fn read(draft: &Draft, base: &str, reader: &VariableReader<'_>) -> Result<FileVariables, InventoryError> {
+        let mut found = FileVariables::default();
+        let beside = reader.folder(base, "group_vars")?;
+        let here = reader.folder_here(base, "group_vars")?;
+        for (at, group) in draft.groups.iter().enumerate() {
+            let mut of_beside = Variables::new();
+            let mut of_here = Variables::new();
+            beside.read(&group.name, &mut of_beside)?;
+            here.read(&group.name, if at == ALL { &mut of_beside } else { &mut of_here })?;
+            found.groups.push(of_beside);
+            found.groups_here.push(of_here);
+        }
+        let folders = [
+            reader.folder(base, "host_vars")?,
+            reader.folder_here(base, "host_vars")?,
+        ];
+        for host in &draft.hosts {
+            let mut variables = Variables::new();
+            folders
+                .iter()
+                .try_for_each(|folder| folder.read(&host.name, &mut variables))?;
+            found.hosts.push(variables);
+        }
+        Ok(found)
+    }
+}
+
+/// The variables of a host that Ansible would merge from several tables.
+fn find_merged(stack: &[(&Variables, Option<usize>)], reader: &VariableReader<'_>) -> Variables {
+    let mut winners: BTreeMap<&String, &Tree> = BTreeMap::new();
+    let mut merged = Variables::new();
+    for (name, value) in stack.iter().flat_map(|(variables, _)| *variables) {
+        match winners
+            .insert(name, value)
+            .and_then(|lower| reader.merged(lower, value))
+        {
+            Some(value) => merged.insert(name.clone(), value),
+            None => merged.remove(name),
+        };
+    }
+    merged
+}
+
+/// The variables that say how commands get to a host.
+type LoginVariables<'t> = BTreeMap<&'static str, Cow<'t, Tree>>;
+
+fn configured_login(settings: &[(&'static str, String)]) -> Variables {
+    let variable = |(name, text): &(&str, String)| {
+        let kind = Kind::PlainText(text.clone());
+        let place = Source::new("Ansible's configuration", text.as_str()).beginning();
+        ((*name).to_owned(), Tree { kind, place })
+    };
+    settings.iter().map(variable).collect()
+}
+
+fn is_expanded(name: &str, value: &Tree) -> bool {
+    name != ENVIRONMENT && matches!(value.kind, Kind::Text(_)) && value.unreadable().is_some()
+}
+
+/// Evaluates the Jinja2 in these variables, and returns the passwords among the results.
+fn expand_login(
+    login: &mut LoginVariables<'_>,
+    expand: impl Fn(&str) -> Result<String, String>,
+) -> Variables {
+    let mut passwords = Variables::new();
+    for (name, value) in login.iter_mut().filter(|(name, value)| is_expanded(name, value)) {
+        value.to_mut().kind = match expand(name) {
+            Ok(text) => Kind::PlainText(text),
+            Err(why) => Kind::Unread(Unread::Failed(format!("a template without a value: {why}"))),
+        };
+        if BECOME_PASSWORD.contains(name) && value.unreadable().is_none() {
+            passwords.insert((*name).to_owned(), value.clone().into_owned());
+        }
+    }
+    passwords
+}
+
+fn check_group_names(draft: &Draft, renames: Option<&str>, base: &str) -> Result<(), InventoryError> {
+    let is_odd =
+        |name: &str| name.contains(['-', '.', ':']) || name.starts_with(|first: char| first.is_ascii_digit());
+    match renames.zip(draft.groups.iter().find(|group| is_odd(&group.name))) {
+        Some((setting, group)) => Err(InventoryError::NotRead {
+            path: join_path(base, "."),
+            why: format!(
+                "{setting} is not supported, and renames the group `{}`",
+                group.name
+            ),
+            help: Some("use only letters, digits and `_` in its name".to_owned()),
+        }),
+        None => Ok(()),
+    }
 }
 
 /// Whether Ansible becomes root on a host in a way that quorate can, too.
@@ -283,13 +425,13 @@ fn make_layer(owner: &str, variables: &Variables) -> Layer {
                 .unreadable
                 .extend(text.clone().map(|text| (name.clone(), text)));
         }
-        if is_for_ansible || is_template || !matches!(value.kind, Kind::Text(_) | Kind::PlainText(_)) {
-            layer
-                .typed
-                .extend(value.to_typed().map(|json| (name.clone(), json)));
+        let is_plain = matches!(value.kind, Kind::Text(_) | Kind::PlainText(_)) && !value.place.is_in_vault();
+        if is_for_ansible || is_template || !is_plain {
+            layer.typed.insert(name.clone(), value.to_typed());
         }
         let assigned = match (why, text) {
             _ if is_for_ansible => continue,
+            (Some(why), _) if value.is_unknown() => Assigned::Unknown(why.to_owned()),
             (Some(why), _) => Assigned::Withheld(why.to_owned()),
             (None, Some(text)) => Assigned::Text(text),
             (None, None) => Assigned::Nothing,

@@ -10,7 +10,7 @@ use crate::inventory::{
     GivenSetting, Installation, InventoryError, NodeName, NodeSet, SecretSource, SettingValue,
 };
 
-const SECRET_SOURCES: [&str; 4] = ["command", "env", "file", "node-file"];
+pub(super) const SECRET_SOURCES: [&str; 4] = ["command", "env", "file", "node-file"];
 /// In a value, this stands for the name of each node.
 const NODE: &str = "{node}";
 
@@ -160,28 +160,33 @@ impl<'a> File<'a> {
                 let items = items.iter().map(|item| self.scalar_of(item, &what));
                 SettingValue::List(items.collect::<Result<_, _>>()?)
             }
-            DeValue::Table(table) => {
-                let (Some((key, source)), 1) = (table.iter().next(), table.len()) else {
-                    let why = format!(
-                        "the secret {what} needs exactly one of: {}",
-                        SECRET_SOURCES.join(", ")
-                    );
-                    return Err(self.unreadable(why, value.span()));
-                };
-                let text = self.text_of(source, &what)?.to_owned();
-                SettingValue::Secret(match key.get_ref().as_ref() {
-                    "command" => SecretSource::Command(text),
-                    "env" if is_environment_name(&text) => SecretSource::Environment(text),
-                    "env" => {
-                        return Err(self.wrong_value(source, "`env`", "the name of a variable, without `$`"));
-                    }
-                    "file" if text.starts_with("~/") => SecretSource::File(text),
-                    "file" => SecretSource::File(self.beside(&text)),
-                    "node-file" => SecretSource::NodeFile(text),
-                    _ => return Err(self.unknown_key(key, "a secret", &SECRET_SOURCES)),
-                })
-            }
+            DeValue::Table(table) => SettingValue::Secret(self.read_secret_source(&what, table, value)?),
             _ => SettingValue::Text(self.scalar_of(value, &what)?),
+        })
+    }
+
+    pub(super) fn read_secret_source(
+        &self,
+        what: &str,
+        table: &DeTable<'a>,
+        value: &Value<'a>,
+    ) -> Result<SecretSource, InventoryError> {
+        let (Some((key, source)), 1) = (table.iter().next(), table.len()) else {
+            let why = format!(
+                "the secret {what} needs exactly one of: {}",
+                SECRET_SOURCES.join(", ")
+            );
+            return Err(self.unreadable(why, value.span()));
+        };
+        let text = self.text_of(source, what)?.to_owned();
+        Ok(match key.get_ref().as_ref() {
+            "command" => SecretSource::Command(text),
+            "env" if is_environment_name(&text) => SecretSource::Environment(text),
+            "env" => return Err(self.wrong_value(source, "`env`", "the name of a variable, without `$`")),
+            "file" if text.starts_with("~/") => SecretSource::File(text),
+            "file" => SecretSource::File(self.beside(&text)),
+            "node-file" => SecretSource::NodeFile(text),
+            _ => return Err(self.unknown_key(key, "a secret", &SECRET_SOURCES)),
         })
     }
 }

@@ -1,0 +1,2 @@
+in_defaults: base
+of_dependency: base

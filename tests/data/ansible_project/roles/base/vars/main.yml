@@ -1,0 +1,1 @@
+in_dependency_vars: base

@@ -1,0 +1,1 @@
+of_other_role: other

@@ -1,0 +1,1 @@
+by_other_vars: other

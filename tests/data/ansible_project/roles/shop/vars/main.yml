@@ -1,0 +1,1 @@
+in_role_vars: vars
