@@ -88,11 +88,10 @@ impl Executor<'_> {
             (Ok(()), Some(change)) => change.carry_out(on, context.node() == Some(&node)).await,
             (included, _) => (included.map(|()| Value::text("")), false),
         };
-        if changes_host && !matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_))) {
-            if is_outermost && !context.is_cleanup {
-                self.missed().note_done(&node, has_acted);
-                self.left_hosts().end_block(on, &node).await;
-            }
+        let has_failed = matches!(outcome, Err(Interrupt::RunFailure(_) | Interrupt::GivenUp(_)));
+        if changes_host && !has_failed && is_outermost && !context.is_cleanup {
+            self.missed().note_done(&node, has_acted);
+            self.left_hosts().end_block(on, &node).await;
         }
         let is_tolerating = on
             .options
