@@ -112,7 +112,9 @@ impl CrashWatch<'_, '_> {
                     .filter(|watched| !watched.is_paused)
                     .cloned()
             };
+            // A host at work counts as down without a probe, even if it has finished since.
             if watched().is_some()
+                && !context.turn.at_work.contains(node)
                 && !run.is_left_out_host(node)
                 && let Some(test) = self.test_of(service, node)
                 && self.keeps_failing(&place_of_look(context, node), service, &test).await
