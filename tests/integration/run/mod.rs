@@ -7,5 +7,6 @@ mod golden;
 mod own_machine;
 mod reading;
 mod real_shells;
+mod watch;
 mod way_back;
 mod way_out;

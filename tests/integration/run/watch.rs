@@ -1,0 +1,297 @@
+//! What the watch sends to hosts, and when. The hosts answer from a table, and the clock is virtual.
+//!
+//! `tests/data/golden/watch/NAME.case` has a comment, then the parts `== inventory`, `== runbook`, `== hosts` and perhaps
+//! `== killed at SECONDS`. `NAME.trace` has each probe and change of its run, and the exit code.
+//!
+//! The part `hosts` is a list of scenes. A host shows the last one that has begun:
+//!
+//! * `-- HOSTS` holds from the start. `*` stands for all hosts.
+//! * `-- HOSTS after TEXT` begins with a change on that host whose command has the text, and `+SECONDS` at the end delays it.
+//! * `status NUMBER TEXT`, `silent TEXT` and `prints WORD TEXT` answer the commands that have the text. Others end with 0.
+//! * The other lines are the host's reading, as in `tests/data/host_differences.txt`. `$began` is the time of that change.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::path::Path;
+use std::pin::pin;
+use std::time::Duration;
+
+use futures_util::future::{Either, select};
+use quorate::journal::{Entry, Event, EventKind, Journal, Opening, Recorder, Resumption, RunJournal};
+use quorate::run::{JournalOptions, RunOutcome, run_journaled};
+use quorate::simulator::SimulatedCluster;
+use quorate::transport::{Answers, Clock, Io, Outcome, Purpose, Request, Transport, TransportError};
+use quorate::{InventoryChoice, Plan, Project, RunOptions};
+
+use crate::support::{compare_golden, data, files_below};
+
+/// Of each host at the start of a run, in seconds.
+const UPTIME: u64 = 1000;
+/// Each command takes so long, so that the order of concurrent hosts shows in the times.
+const ROUND_TRIP: Duration = Duration::from_millis(100);
+const READINGS: [&str; 3] = [
+    ": read the state of the host",
+    ": look at what runs",
+    ": look at units",
+];
+
+struct Scene<'t> {
+    hosts: Vec<&'t str>,
+    trigger: Option<&'t str>,
+    delay: Duration,
+    lines: Vec<&'t str>,
+}
+
+impl<'t> Scene<'t> {
+    fn read(text: &'t str) -> Scene<'t> {
+        let mut lines = text.lines();
+        let heading = lines.next().expect("a scene has a heading");
+        let (heading, delay) = heading.split_once(" +").unwrap_or((heading, "0"));
+        let mut parts = heading.splitn(2, " after ");
+        Scene {
+            hosts: parts.next().unwrap_or_default().split(' ').collect(),
+            trigger: parts.next(),
+            delay: Duration::from_secs(delay.parse().expect("a delay is a number")),
+            lines: lines.collect(),
+        }
+    }
+}
+
+struct Change {
+    host: String,
+    command: String,
+    at: Duration,
+}
+
+struct Hosts<'t> {
+    scenes: Vec<Scene<'t>>,
+    clock: &'t dyn Clock,
+    changes: RefCell<Vec<Change>>,
+    trace: &'t RefCell<String>,
+}
+
+impl Hosts<'_> {
+    fn last_change(&self, host: &str, text: &str) -> Option<Duration> {
+        let changes = self.changes.borrow();
+        let mut own = changes.iter().filter(|change| change.host == host);
+        own.rfind(|change| change.command.contains(text))
+            .map(|change| change.at)
+    }
+
+    /// The lines of the scene that a host shows now.
+    fn lines_of(&self, host: &str) -> Vec<String> {
+        let mut own = self.scenes.iter().rev();
+        let shown = own.find_map(|scene| {
+            let began = match scene.trigger {
+                Some(text) => self.last_change(host, text)? + scene.delay,
+                None => Duration::ZERO,
+            };
+            let is_own = scene.hosts.iter().any(|name| [host, "*"].contains(name));
+            (is_own && began <= self.clock.now()).then_some((scene, began))
+        });
+        let Some((scene, began)) = shown else {
+            return Vec::new();
+        };
+        let began = (began + Duration::from_secs(UPTIME)).as_micros().to_string();
+        let lines = scene.lines.iter();
+        lines.map(|line| line.replace("$began", &began)).collect()
+    }
+
+    fn answer(&self, host: &str, command: &str) -> Result<Outcome, TransportError> {
+        let printing = |output: String| Ok(Outcome::of(0, output, String::new()));
+        let mut reading = String::new();
+        for line in self.lines_of(host) {
+            let (kind, rest) = line.split_once(' ').unwrap_or((&line, ""));
+            let (word, text) = rest.split_once(' ').unwrap_or((rest, ""));
+            match kind {
+                "silent" if command.contains(rest) => {
+                    return Err(TransportError::Unreachable {
+                        node: host.to_owned(),
+                        why: "no route".to_owned(),
+                    });
+                }
+                "status" if command.contains(text) => {
+                    let status = word.parse().expect("a status is a number");
+                    return Ok(Outcome::of(status, String::new(), String::new()));
+                }
+                "prints" if command.contains(text) => return printing(word.to_owned()),
+                "silent" | "status" | "prints" => {}
+                _ => reading += &(line.replace("unit ", "unit \t").replace(';', "\t") + "\n"),
+            }
+        }
+        let boot = self.last_change(host, "reboot").unwrap_or_default().as_millis();
+        if READINGS.iter().any(|start| command.starts_with(start)) {
+            let uptime = UPTIME + self.clock.now().as_secs();
+            return printing(format!("boot {boot} {uptime}\nsystemd running\n{reading}end\n"));
+        }
+        if command.contains("boot_id") {
+            return printing(boot.to_string());
+        }
+        printing(String::new())
+    }
+}
+
+#[async_trait::async_trait(?Send)]
+impl Transport for Hosts<'_> {
+    async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
+        let host = request.node.as_ref().map_or("here", |node| node.as_str());
+        let command = request.command.as_str();
+        let at = self.clock.now();
+        let is_change = request.purpose == Purpose::Act;
+        let kind = if is_change { "CHANGE" } else { "probe" };
+        let first_line: String = command
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .chars()
+            .take(60)
+            .collect();
+        note(
+            self.trace,
+            at,
+            &format!("{host} {kind} {first_line} | {}", request.path),
+        );
+        if is_change {
+            self.changes.borrow_mut().push(Change {
+                host: host.to_owned(),
+                command: command.to_owned(),
+                at,
+            });
+        }
+        let answer = self.answer(host, command);
+        self.clock.sleep(ROUND_TRIP).await;
+        answer
+    }
+}
+
+/// Adds to the trace where a run tells the operator something, but not its words.
+struct Notes<'t> {
+    clock: &'t dyn Clock,
+    trace: &'t RefCell<String>,
+}
+
+impl Recorder for Notes<'_> {
+    fn record(&mut self, event: &Event) {
+        if let EventKind::Note { place, .. } = &event.what {
+            note(self.trace, self.clock.now(), &format!("note | {}", place.path));
+        }
+    }
+}
+
+fn note(trace: &RefCell<String>, at: Duration, line: &str) {
+    writeln!(trace.borrow_mut(), "{:.1} {}", at.as_secs_f32(), line.trim_end()).expect("a text can grow");
+}
+
+struct Case<'t> {
+    project: Project,
+    plan: Plan,
+    scenes: &'t str,
+    killed_at: Option<Duration>,
+}
+
+impl<'t> Case<'t> {
+    fn read(text: &'t str, folder: &Path) -> Case<'t> {
+        let parts = text.split("\n== ").filter_map(|part| part.split_once('\n'));
+        let parts: BTreeMap<&str, &str> = parts.collect();
+        let inventory = folder.join("cluster.toml");
+        std::fs::write(&inventory, parts["inventory"]).expect("it can be written");
+        let mut project = Project::new(&InventoryChoice::File(inventory)).expect("the inventory is sound");
+        let problems = project.check_text("case.runbook", parts["runbook"]);
+        assert!(!problems.has_errors(), "{}", project.render_plain(&problems));
+        let killed_at = text.split_once("\n== killed at ").map(|(_, seconds)| {
+            Duration::from_secs_f32(seconds.trim().parse().expect("the time is a number"))
+        });
+        Case {
+            plan: project.plan(&BTreeMap::new()).expect("it has no parameters"),
+            project,
+            scenes: parts["hosts"],
+            killed_at,
+        }
+    }
+
+    /// Returns `None` if the run is still at work after `limit`.
+    async fn run(&self, hosts: &Hosts<'_>, journal: RunJournal, limit: Duration) -> Option<RunOutcome> {
+        let person = Answers {
+            yes: true,
+            // So it also agrees to an outage.
+            simulated: true,
+            ..Answers::default()
+        };
+        let io = Io {
+            transport: hosts,
+            clock: hosts.clock,
+            person: &person,
+        };
+        let journal = RefCell::new(journal);
+        let keeping = JournalOptions {
+            journal: &journal,
+            sources: self.project.sources(),
+            may_pass_over: false,
+            overridden: &[],
+            watch: None,
+        };
+        let mut notes = Notes {
+            clock: hosts.clock,
+            trace: hosts.trace,
+        };
+        let options = RunOptions::default();
+        let running = pin!(run_journaled(&self.plan, io, &options, keeping, &mut notes));
+        match select(running, hosts.clock.sleep(limit)).await {
+            Either::Left((outcome, _)) => Some(outcome.expect("the journal can be read")),
+            Either::Right(_) => None,
+        }
+    }
+}
+
+fn trace_of(text: &str) -> String {
+    const NEVER: Duration = Duration::from_hours(1);
+    let folder = tempfile::tempdir().expect("a folder");
+    let case = Case::read(text, folder.path());
+    let open_journal = || Journal::open(&folder.path().join("journal")).expect("it opens");
+    // Only its clock is used.
+    let cluster = SimulatedCluster::from_default();
+    let clock = cluster.clock();
+    let trace = RefCell::default();
+    let hosts = Hosts {
+        scenes: case.scenes.split("-- ").skip(1).map(Scene::read).collect(),
+        clock: &clock,
+        changes: RefCell::default(),
+        trace: &trace,
+    };
+    let opening = Opening {
+        run: "run".to_owned(),
+        ..Opening::default()
+    };
+    let journal = open_journal().begin(opening).expect("it begins");
+    let first = cluster.block_on(case.run(&hosts, journal, case.killed_at.unwrap_or(NEVER)));
+    let outcome = first.or_else(|| {
+        note(&trace, clock.now(), "killed and resumed");
+        let mut journal = open_journal().go_on("run").expect("it can be resumed");
+        journal.push(&Entry::Resumed(Resumption::default()));
+        journal.commit(true).expect("it can be written");
+        cluster.block_on(case.run(&hosts, journal, NEVER))
+    });
+    let Some(RunOutcome::Ended(ending)) = outcome else {
+        panic!("the run has not ended: {outcome:?}");
+    };
+    let failed = ending.failure.and_then(|failure| failure.node);
+    let failed = failed.map(|node| format!(" on {node}")).unwrap_or_default();
+    note(&trace, clock.now(), &format!("exit {}{failed}", ending.exit_code));
+    trace.take()
+}
+
+#[test]
+fn each_case_leaves_its_trace() {
+    let mut cases = files_below(&data("golden/watch"));
+    cases.retain(|file| file.extension().is_some_and(|extension| extension == "case"));
+    assert!(!cases.is_empty());
+    let differences: Vec<String> = cases
+        .iter()
+        .filter_map(|file| {
+            let text = std::fs::read_to_string(file).expect("it is text");
+            compare_golden(&file.with_extension("trace"), &trace_of(&text))
+        })
+        .collect();
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
