@@ -44,8 +44,8 @@ pub(crate) use declared::{
 };
 pub(crate) use error::{FilterError, show_line};
 pub(crate) use host::{
-    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Excuse, Health, HostState, READS_HOST,
-    RestartedUnit, Watch,
+    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Differences, Excuse, Health, HostState,
+    READS_HOST, RestartedUnit,
 };
 pub(crate) use jinja::{
     FACTS_COMMAND, Facts, HostFacts, RenderError, Rendering, RunbookValue, Sources, expand_variable, render,

@@ -15,22 +15,12 @@ messages! {
     perhaps_running(service, node) =
         "{service} was told to stop on {node}, but the status command does not report it as stopped";
     taken_down_by_command(service) = "this command restarted or stopped {service}, so the guards for that service apply from now on";
-    disturbed_by_block(what) = "this block restarted or stopped {what}, so it counts as a restart from now on";
-    disturbed_by_probe(what) = "{what} restarted or stopped working during the command, and no guard applied; check it now, and pass --act or --rolling for a command that changes something";
     keeps_half_up(group, most) = "this would take more than half of `{group}` down at once, so one host goes first, and then at most {most} at a time";
-    compared_later(difference) = "{difference}; that must change before the run ends, or before another host runs the same command";
-    no_longer_works(service, node) = "{service} no longer works on {node}, although it did after the work there";
     canary_failed(node) = "not run here: the command was tried on {node} first and failed there";
     over_budget_already(service) = "the command has already taken down more {service} members than the budget allows; check the cluster, and put the command inside `losing {service}`";
     not_guarded(service, why, system) = "warning: {service} is not guarded: {why}. If it runs on these hosts, add `[systems.{system}]` with its settings to cluster.toml";
     no_member_up() = "no member is running on any of these hosts";
     changing_state() = "starting or stopping";
-    crashes(service, node) = "{service} has crashed on {node} since this run started it";
-    unit_ended(service, node) = "{service} is not running on {node}, although this run started it";
-    still_starting(service, node) = "{service} has not finished starting on {node}";
-    unit_unseen(service, node) = "cannot confirm that {service} has stayed up, because {node} does not answer";
-    still_watching(service, node, time) = "watching {service} on {node} for {time} more, in case it crashes";
-    host_not_compared(node, why) = "{node} cannot be compared before and after the work: {why}";
     no_longer_runs() = "no longer runs";
     is_not_up_yet() = "has not finished starting";
     has_just_started() = "has only just started";
@@ -38,10 +28,6 @@ messages! {
     see_inhibitors(node) = "see `systemd-inhibit --list` on {node}; to reboot anyway, pass --override inhibited=WHY";
     inhibitors_unread(node) = "cannot read which programs block a reboot of {node}";
     boot_starts(units) = "stopped now, but the reboot will start: {units}";
-    state_unread() = "its state cannot be read";
-    member_lost(service) = "{service} no longer counts as up";
-    host_differs(node, differences) = "{node} is not as it was before: {differences}";
-    read_its_log(node) = "see `journalctl` on {node}; to continue anyway, pass --override crash-loop=WHY";
     down_after_losing(service, node) = "{service} is not running on {node} at the end of the `losing` block";
     status_may_not_tell() = "if its status command ends with 0 for a stopped service too, say in `after stop` how to tell";
     start_unconfirmed(service, node) = "warning: after the start, the status command does not show {service} running on {node}";

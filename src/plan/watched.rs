@@ -59,6 +59,11 @@ pub(super) fn watched_groups<'i>(program: &Program, inventory: &'i Inventory) ->
 }
 
 impl OnStep {
+    pub(crate) fn is_tolerating(&self) -> bool {
+        let mut options = self.options.iter();
+        options.any(|option| matches!(option.node, crate::syntax::OnOption::Tolerating(_)))
+    }
+
     pub(crate) fn watched_commands(&self, plan: &Plan) -> Vec<&CommandCall> {
         if plan.watched_groups().is_empty() {
             return Vec::new();

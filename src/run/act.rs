@@ -8,6 +8,7 @@ use super::change::log::note_acting;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
+use super::watch::{Change, Went};
 use crate::check::Origin;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, error_summary};
@@ -148,21 +149,26 @@ impl Executor<'_> {
             return Ok(answer);
         }
         let observed = self.observed_services(context, call);
-        let watch = self.gate().host_watch();
-        if watch.doubts(context, call) {
-            return Box::pin(watch.send_probe(context, call, &act)).await;
+        let watch = self.watch();
+        let is_doubted = watch.doubts(context, call);
+        let mut changed = None;
+        if is_doubted {
+            changed = Some(watch.before_change(context, Change::Probe).await?);
+        } else if context.node().is_some() && context.turn.watched.contains(&call.command.span) {
+            changed = Some(watch.before_change(context, Change::Command(call)).await?);
         }
-        let is_watched = watch.applies(context, call);
-        if is_watched {
-            Box::pin(watch.before_command(context, call)).await?;
-        }
-        let outcome = if observed.is_empty() {
+        let outcome = if is_doubted || observed.is_empty() {
             self.send_command(context, call, &act).await
         } else {
             Box::pin(self.observed_command(context, call, &mut act, observed)).await
         };
-        if is_watched && act.has_reply.get() {
-            Box::pin(watch.after_command(context, call)).await;
+        if let Some(changed) = changed {
+            let went = match &outcome {
+                _ if !act.has_reply.get() => Went::Unanswered,
+                Ok(_) => Went::Well,
+                Err(_) => Went::Badly,
+            };
+            watch.after_change(context, changed, went).await?;
         }
         outcome
     }
@@ -456,9 +462,11 @@ impl Executor<'_> {
             && (act.command.observed.is_some() || self.is_simulation())
         {
             let observation = Observation::take_from(&mut outcome.errors);
-            self.gate()
-                .host_watch()
-                .note_interrupted(context, &observation.interrupted);
+            if let Some(node) = context.node().filter(|_| !observation.interrupted.is_empty()) {
+                self.watch()
+                    .record(node)
+                    .note_interrupted(&observation.interrupted);
+            }
             act.observation
                 .set((outcome.errors.len() < WHOLE_ERRORS).then_some(observation));
         }

@@ -150,9 +150,7 @@ impl Executor<'_> {
         let outcome = self.services().ask_left_stopped(&context, outcome).await;
         if !matches!(outcome, Err(Interrupt::RunFailure(_))) {
             context.path = StepPath::default();
-            Box::pin(self.gate().host_watch().compare_last(&context)).await?;
-            Box::pin(self.gate().watch().look_last(&context)).await?;
-            Box::pin(self.gate().watch().check_all_members(&context)).await?;
+            Box::pin(self.watch().end_run(&context)).await?;
             Box::pin(self.left_hosts().check_last(&context)).await?;
             if self.is_runbook {
                 let state = self.state.borrow();

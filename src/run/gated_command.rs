@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::gate::comparison::Comparison;
+use super::watch::{Change, Went};
 use crate::check::{Effect, Impact};
 use crate::inventory::NodeName;
 use crate::library::UnitState;
@@ -46,19 +46,19 @@ impl Executor<'_> {
         {
             impact = Cow::Owned(program.impact_of_text(call, text.as_str()));
         }
-        let watch = self.gate().watch();
-        let is_watched = call.acts && watch.applies() && !context.is_hook;
-        let ended = is_watched.then(text).and_then(Result::ok);
-        let ended = ended.map(|text| program.ended_by(call, text.as_str()));
-        let mut change = None;
-        if let Some(ended) = ended {
-            change = Some(Box::pin(watch.before_command(context, ended)).await?);
+        let watch = self.watch();
+        let mut changes = Vec::new();
+        if call.acts
+            && watch.sees_units()
+            && !context.is_hook
+            && let Ok(text) = text()
+        {
+            let ended = program.ended_by(call, text.as_str());
+            changes.push(watch.before_change(context, Change::Units(ended)).await?);
         }
         // After a command that cuts its connection, the runbook itself waits for the host.
-        let comparison = Comparison::of(self, context)
-            .filter(|_| impact.upgrades && !impact.reboots && !call.may_disconnect);
-        if let Some(comparison) = &comparison {
-            Box::pin(comparison.begin()).await?;
+        if impact.upgrades && !impact.reboots && !call.may_disconnect {
+            changes.push(watch.before_change(context, Change::WholeHost).await?);
         }
         let checks = (!impact.is_empty()).then(|| self.unless_replayed(context, "its guards"));
         let outcome = match (checks.flatten(), context.node()) {
@@ -67,17 +67,14 @@ impl Executor<'_> {
             }
             _ => self.command(context, step, call).await,
         };
-        if let Some(change) = change {
-            Box::pin(watch.after_command(context, change, outcome.is_err())).await;
+        let went = if outcome.is_ok() { Went::Well } else { Went::Badly };
+        for changed in changes {
+            watch.after_change(context, changed, went).await?;
         }
         if call.may_disconnect && !impact.reboots {
-            watch.allow_silence();
+            watch.records().allow_silence();
         }
-        let value = outcome?;
-        if let Some(comparison) = comparison {
-            Box::pin(comparison.end()).await?;
-        }
-        Ok(value)
+        outcome
     }
 
     async fn pass_gate(

@@ -8,9 +8,9 @@ use super::change::pools::Return;
 use super::cleanup::{Cleanups, Lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::gate::comparison::Comparison;
 use super::gate::inhibitors::await_inhibitors;
 use super::progress::Progress;
+use super::watch::{Change, Changed, Went};
 use crate::check::conventions::ON_LEAVE_ALERTS;
 use crate::evaluate::{Ask, Reply};
 use crate::inventory::{LEAVING, NodeName};
@@ -62,9 +62,8 @@ impl Executor<'_> {
             Rc::make_mut(&mut inner.taken_out).push((node.clone(), verbs.clone()));
         }
         let holds_host_out = is_take_out(services) || services.names_whole_host();
-        let comparison = Comparison::of(self, context).filter(|_| holds_host_out);
-        if let Some(comparison) = comparison.as_ref().filter(|_| services.names_whole_host()) {
-            Box::pin(comparison.begin()).await?;
+        if services.names_whole_host() {
+            self.watch().before_change(context, Change::WholeHost).await?;
         }
         if holds_host_out {
             Rc::make_mut(&mut inner.hosts_out).push(node.clone());
@@ -94,11 +93,12 @@ impl Executor<'_> {
                 .await
                 .and(outcome);
         }
-        if let Some(comparison) = comparison
-            .as_ref()
-            .filter(|_| matches!(outcome, Ok(_) | Err(Interrupt::Skipped(_))))
-        {
-            outcome = Box::pin(comparison.end()).await.and(outcome);
+        if holds_host_out && matches!(outcome, Ok(_) | Err(Interrupt::Skipped(_))) {
+            let compared = self
+                .watch()
+                .after_change(context, Changed::WholeHost, Went::Well)
+                .await;
+            outcome = compared.and(outcome);
         }
         if !is_take_out(services) {
             return outcome;
@@ -164,11 +164,9 @@ impl Executor<'_> {
             .without_idle_guards(context, &node, self.roles_of(&node))
             .await?;
         let inner = self.gate().enter_losing(context, &node, &roles).await?;
-        let comparison = Comparison::of(self, step);
-        if let Some(comparison) = &comparison {
-            Box::pin(comparison.begin()).await?;
-            Box::pin(comparison.before_reboot()).await?;
-        }
+        let watch = self.watch();
+        let whole_host = watch.before_change(step, Change::WholeHost).await?;
+        let boot = watch.before_change(step, Change::Boot).await?;
         // Without it nobody could tell a reboot from a node that never went down.
         let before = self.boot_id(context, &node).await.map_err(|why| {
             let message = messages::no_boot_id(&node, &why);
@@ -208,15 +206,11 @@ impl Executor<'_> {
         progress.end(true);
         self.state.borrow_mut().epoch += 1;
         self.services().note_reboot(&node, true);
-        self.gate().watch().note_boot(&node);
+        watch.record(&node).note_boot(self.now());
         self.environment.absences.note_reboot(&node);
-        if let Some(comparison) = &comparison {
-            Box::pin(comparison.after_reboot()).await?;
-        }
+        watch.after_change(step, boot, Went::Well).await?;
         self.gate().leave_losing(context, &node, roles).await?;
-        if let Some(comparison) = &comparison {
-            Box::pin(comparison.end()).await?;
-        }
+        watch.after_change(step, whole_host, Went::Well).await?;
         Ok(Value::text(""))
     }
 

@@ -3,8 +3,8 @@
 //! The walk spawns nothing: nodes in hand are futures polled together on one thread, so a
 //! simulated cluster can drive the same walk on virtual time.
 //!
-//! `gate/` decides whether a host may go down and when it is back, `rollout/` which host comes next, `change/` whether a
-//! host keeps its change, and `resume/` what a journal still says about the cluster.
+//! `gate/` decides whether a host may go down, `watch/` whether it is still well, `rollout/` which host comes next,
+//! `change/` whether a host keeps its change, and `resume/` what a journal still says about the cluster.
 //!
 //! A node that holds one of these locks takes only those below it:
 //!
@@ -62,6 +62,8 @@ mod template;
 mod transfer;
 mod verb;
 mod wait;
+mod watch;
+mod watching;
 mod way_back;
 
 pub(crate) use absence::{MISSED, take_out_first};
@@ -69,8 +71,6 @@ pub use cluster_status::survey;
 pub(crate) use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status_in};
 pub(crate) use environment::RunEnvironment;
 pub(crate) use evaluation_cache::EvaluationCache;
-pub(crate) use gate::comparison::HOST_DIFFERS;
-pub(crate) use gate::crash_watch::CRASH_LOOP;
 pub(crate) use gate::inhibitors::INHIBITED;
 pub(crate) use gate::overrides::TAKEN_OUT;
 pub(crate) use gate::overrides::{Overrides, budget_name};
@@ -89,3 +89,4 @@ pub(crate) use start::run_in;
 pub use start::run_plan;
 pub(crate) use step_cache::StepCache;
 pub(crate) use stopped::{LEFT_STOPPED, StoppedService};
+pub(crate) use watch::{CRASH_LOOP, HOST_DIFFERS};

@@ -4,6 +4,7 @@ use std::rc::Rc;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, Outage, StepOutcome};
 use super::executor::Executor;
+use super::watch::Leaving;
 use crate::evaluate::ExecutionTarget;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::messages;
@@ -30,9 +31,9 @@ impl Executor<'_> {
             rehearsed_as: None,
             path: context.path.clone(),
         };
-        self.gate().watch().check(context).await?;
+        self.watch().before_next_host(context, Leaving::Anything).await?;
         self.question(context, question).await?;
-        self.gate().watch().begin_outage();
+        self.watch().records().begin_outage();
         let place = context.place();
         self.record(EventKind::Outage {
             place: place.clone(),

@@ -1,26 +1,47 @@
 //! A wait that the run makes by itself, such as for a reboot. It reports like a `wait` of the runbook.
 
+use std::fmt::Display;
 use std::time::Duration;
 
+use async_trait::async_trait;
+
 use super::execution_context::{ExecutionContext, Interrupt};
-use super::executor::Executor;
 use crate::journal::EventKind;
 
 /// How often a wait that sees no change says that it goes on.
 pub(super) const SAY_EVERY: Duration = Duration::from_secs(60);
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// What one look has shown.
-pub(super) enum Look {
-    Clear,
-    /// A fault that may pass.
-    Pending(String),
-    /// One that will not.
-    Final(String),
+/// What a wait needs of the run.
+#[async_trait(?Send)]
+pub(super) trait Waiter {
+    fn now(&self) -> Duration;
+    /// Zero unless the run was resumed.
+    fn resumed_at(&self) -> Duration;
+    /// A limit, as the command line may have changed it.
+    fn limit_wait(&self, limit: Duration) -> Duration;
+    fn tell(&self, event: EventKind);
+    async fn pause(&self, context: &ExecutionContext, length: Duration);
+    /// A pause that Ctrl-C may end.
+    async fn wait_for(
+        &self,
+        context: &ExecutionContext,
+        what: &str,
+        length: Duration,
+    ) -> Result<(), Interrupt>;
 }
 
-pub(super) struct Progress<'p, 'w> {
-    run: &'p Executor<'w>,
+/// What one look has shown.
+pub(super) enum Look<Fault> {
+    Clear,
+    /// A fault that may pass.
+    Pending(Fault),
+    /// One that will not.
+    Final(Fault),
+}
+
+pub(super) struct Progress<'p> {
+    run: &'p dyn Waiter,
     context: &'p ExecutionContext,
     what: String,
     began: Duration,
@@ -29,21 +50,21 @@ pub(super) struct Progress<'p, 'w> {
     said: Option<(Duration, String)>,
 }
 
-impl<'p, 'w> Progress<'p, 'w> {
-    pub fn new(run: &'p Executor<'w>, context: &'p ExecutionContext, what: &str, limit: Duration) -> Self {
+impl<'p> Progress<'p> {
+    pub fn new(run: &'p dyn Waiter, context: &'p ExecutionContext, what: &str, limit: Duration) -> Self {
         Progress {
             run,
             context,
             what: what.to_owned(),
             began: run.now(),
-            limit: run.environment.limit_wait(limit, Duration::ZERO),
+            limit: run.limit_wait(limit),
             said: None,
         }
     }
 
     /// A resume starts an interrupted wait over.
     pub fn waited(&self) -> Duration {
-        let began = self.began.max(self.run.io.clock.resumed_at());
+        let began = self.began.max(self.run.resumed_at());
         self.run.now().saturating_sub(began)
     }
 
@@ -57,7 +78,7 @@ impl<'p, 'w> Progress<'p, 'w> {
         let last = self.said.as_ref().map_or(Duration::ZERO, |it| it.0);
         if waited.saturating_sub(last) >= SAY_EVERY - Duration::from_secs(10) {
             self.said = Some((waited, reason.clone()));
-            self.run.record(EventKind::Waiting {
+            self.run.tell(EventKind::Waiting {
                 place: self.context.place(),
                 what: self.what.clone(),
                 reason,
@@ -69,20 +90,17 @@ impl<'p, 'w> Progress<'p, 'w> {
     }
 
     /// Looks until nothing is wrong, and returns the fault that has remained. `look` gets the time that has passed.
-    pub async fn until_clear(
+    pub async fn until_clear<Fault: Display>(
         mut self,
-        mut look: impl AsyncFnMut(Duration) -> Result<Look, Interrupt>,
-    ) -> Result<Option<String>, Interrupt> {
+        mut look: impl AsyncFnMut(Duration) -> Result<Look<Fault>, Interrupt>,
+    ) -> Result<Option<Fault>, Interrupt> {
         let fault = loop {
             match look(self.waited()).await? {
                 Look::Clear => break None,
-                Look::Pending(fault) if !self.is_over() => self.report(fault),
+                Look::Pending(fault) if !self.is_over() => self.report(fault.to_string()),
                 Look::Pending(fault) | Look::Final(fault) => break Some(fault),
             }
-            let pause = self.run.pause(self.context, LOOK_EVERY);
-            self.run
-                .wait_unless_interrupted(self.context, &self.what, pause)
-                .await?;
+            self.run.wait_for(self.context, &self.what, LOOK_EVERY).await?;
         };
         self.end(fault.is_none());
         Ok(fault)
@@ -91,7 +109,7 @@ impl<'p, 'w> Progress<'p, 'w> {
     pub fn end(self, came: bool) {
         let waited = self.waited();
         if let Some((_, reason)) = self.said {
-            self.run.record(EventKind::Waited {
+            self.run.tell(EventKind::Waited {
                 place: self.context.place(),
                 what: self.what,
                 came,

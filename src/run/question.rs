@@ -137,7 +137,7 @@ impl Executor<'_> {
             .await?;
         self.opening_guards().pass_change(context);
         self.state.borrow_mut().is_after_manual = true;
-        self.gate().watch().allow_silence();
+        self.watch().records().allow_silence();
         if let Some(node) = context.node() {
             self.reconciler().stop_relying(None, node);
         }

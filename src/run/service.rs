@@ -4,6 +4,7 @@ use super::act::{Act, CompletionCheck};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::gate::Refusal;
+use super::watch::{Changed, Went};
 use crate::check::Need;
 use crate::evaluate::{Context, Frame, Reply};
 use crate::inventory::NodeName;
@@ -288,7 +289,7 @@ impl<'w> Services<'_, 'w> {
         for one in target.one_by_one() {
             let command = self.action_command(context, &one, action).await?;
             if let Some(node) = context.node() {
-                self.run.gate().watch().forget_units(node, command.as_str());
+                self.run.watch().forget_units(node, command.as_str());
             }
             let what = format!("{} {}", action.word(), one.name());
             let mut act = Act::new(what, command);
@@ -316,7 +317,7 @@ impl<'w> Services<'_, 'w> {
         for one in target {
             if self.status(context, node, &one).await? == Some(false) {
                 self.run.reconciler().stop_relying(Some(&one), node);
-                self.run.gate().watch().forget_service(node, &one);
+                self.run.watch().forget_service(node, &one);
                 self.pass_over(context, &one, "stop", messages::already_stopped());
             } else {
                 running.push(one);
@@ -462,7 +463,11 @@ impl<'w> Services<'_, 'w> {
             self.run.gate().withdraw(node, target);
         }
         if sent.as_ref().is_err_and(|it| !surely_did_not_run(it)) && (has_run || checks.is_none()) {
-            self.run.gate().watch().add_failed_service(context, target).await;
+            let started = Changed::Service(target, self.run.now());
+            self.run
+                .watch()
+                .after_change(context, started, Went::Badly)
+                .await?;
         }
         sent?;
         drop(section);

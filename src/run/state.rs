@@ -29,6 +29,7 @@ pub(super) struct State {
     /// Who is in which group now.
     pub groups: Rc<Groups>,
     pub gate: GateState,
+    pub watch: super::watch::Records,
     pub windows: super::overlap::Windows,
     /// The number of the next body.
     pub next_body: BodyId,

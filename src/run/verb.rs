@@ -41,7 +41,7 @@ impl Executor<'_> {
         if is_called_by_name(&verb.name) && context.node().is_some_and(is_absent) {
             return Ok(Value::text(""));
         }
-        let watch = self.gate().host_watch();
+        let watch = self.watch();
         if watch.skips(context, verb) {
             return Ok(Value::text(""));
         }
@@ -231,7 +231,7 @@ impl Executor<'_> {
                 }
             } else {
                 self.gate().withdraw(host, &role);
-                self.gate().watch().forget_service(host, &role);
+                self.watch().forget_service(host, &role);
             }
         }
         Ok(())

@@ -86,7 +86,7 @@ pub(crate) enum Excuse {
 }
 
 /// Compares readings with an earlier one, and remembers them to find crash loops.
-pub(crate) struct Watch<'w> {
+pub(crate) struct Differences<'w> {
     pub(super) before: &'w HostState,
     /// Why something of this name does not count.
     excuse: &'w dyn Fn(&str) -> Option<Excuse>,
@@ -103,9 +103,9 @@ pub(crate) struct Watch<'w> {
     pub(super) launches: BTreeMap<String, BTreeSet<u32>>,
 }
 
-impl<'w> Watch<'w> {
-    pub fn new(before: &'w HostState, excuse: &'w dyn Fn(&str) -> Option<Excuse>) -> Watch<'w> {
-        Watch {
+impl<'w> Differences<'w> {
+    pub fn new(before: &'w HostState, excuse: &'w dyn Fn(&str) -> Option<Excuse>) -> Differences<'w> {
+        Differences {
             before,
             excuse,
             expects_fewer_ports: false,

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
-pub(crate) use difference::{Difference, Excuse, Watch};
+pub(crate) use difference::{Difference, Differences, Excuse};
 use mounts::Mount;
 use network::Network;
 use ports::Port;
@@ -456,7 +456,7 @@ impl Unit {
 }
 
 /// What a host has lost besides its units.
-fn lost_parts(watch: &mut Watch, now: &HostState) -> Vec<Difference> {
+fn lost_parts(watch: &mut Differences, now: &HostState) -> Vec<Difference> {
     let mut found = processes::lost_programs(watch, now);
     found.extend(watch.lost_ports(now));
     found.extend(sockets::lost_sockets(watch, now));

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Difference, Watch};
+use super::{Difference, Differences};
 
 #[derive(Debug, Clone)]
 pub(super) struct Mount {
@@ -66,7 +66,7 @@ impl Mount {
     }
 }
 
-impl Watch<'_> {
+impl Differences<'_> {
     pub(super) fn lost_mounts(&self, now: &super::HostState) -> Vec<Difference> {
         let before = &self.before.mounts;
         let unknown = before.iter().filter(|(_, it)| it.maker == Maker::Unknown);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Difference, HostState, Watch};
+use super::{Difference, Differences, HostState};
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Network {
@@ -47,7 +47,7 @@ impl Network {
     }
 }
 
-impl Watch<'_> {
+impl Differences<'_> {
     pub(super) fn lost_connections(&self, now: &HostState) -> Vec<Difference> {
         let (before, now) = (&self.before.network, &now.network);
         let counts = |name: &str, link: &str| {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::control_group::ControlGroup;
-use super::{Difference, HostState, Watch, is_usual_daemon};
+use super::{Difference, Differences, HostState, is_usual_daemon};
 
 /// RPC services take any free UDP port of this range.
 const RESERVED: RangeInclusive<u16> = 600..=1023;
@@ -101,7 +101,7 @@ impl HostState {
     }
 }
 
-impl Watch<'_> {
+impl Differences<'_> {
     pub(super) fn lost_ports(&self, now: &HostState) -> Vec<Difference> {
         let before = self.before;
         let missing = Vec::from_iter(

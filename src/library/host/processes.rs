@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::control_group::ControlGroup;
-use super::{Difference, HostState, Watch, is_usual_daemon};
+use super::{Difference, Differences, HostState, is_usual_daemon};
 
 const LAUNCHES_OF_A_LOOP: usize = 4;
 /// The daemons in whose units the programs of others end up.
@@ -68,7 +68,7 @@ impl Process {
     }
 }
 
-pub(super) fn lost_programs(watch: &mut Watch, now: &HostState) -> Vec<Difference> {
+pub(super) fn lost_programs(watch: &mut Differences, now: &HostState) -> Vec<Difference> {
     let mut kinds: BTreeMap<_, Vec<&Process>> = BTreeMap::new();
     for program in watch.before.programs.iter().filter(|it| must_run(watch, it, now)) {
         kinds.entry(program.kind()).or_default().push(program);
@@ -107,7 +107,7 @@ pub(super) fn lost_programs(watch: &mut Watch, now: &HostState) -> Vec<Differenc
     found
 }
 
-fn must_run(watch: &Watch, program: &Process, now: &HostState) -> bool {
+fn must_run(watch: &Differences, program: &Process, now: &HostState) -> bool {
     let before = watch.before;
     if !program.is_background_work(before) || watch.expects_fewer_programs {
         return false;

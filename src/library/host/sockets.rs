@@ -1,7 +1,7 @@
 //! The Unix sockets on which a host listens.
 
 use super::control_group::ControlGroup;
-use super::{Difference, HostState, Watch};
+use super::{Difference, Differences, HostState};
 
 #[derive(Debug, Clone)]
 pub(super) struct Socket {
@@ -21,7 +21,7 @@ impl Socket {
     }
 }
 
-pub(super) fn lost_sockets(watch: &Watch, now: &HostState) -> Vec<Difference> {
+pub(super) fn lost_sockets(watch: &Differences, now: &HostState) -> Vec<Difference> {
     let mut found = Vec::new();
     for was in watch.before.sockets.iter().filter(|it| it.has_file) {
         let is_lost = match now.sockets.iter().find(|it| it.path == was.path) {
@@ -35,7 +35,7 @@ pub(super) fn lost_sockets(watch: &Watch, now: &HostState) -> Vec<Difference> {
     found
 }
 
-fn must_open(watch: &Watch, socket: &Socket, now: &HostState) -> bool {
+fn must_open(watch: &Differences, socket: &Socket, now: &HostState) -> bool {
     let before = watch.before;
     let owner = socket.group.unit(before);
     let Some(unit) = before.services().find(|it| Some(it.name()) == owner.as_deref()) else {

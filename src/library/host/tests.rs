@@ -1,7 +1,7 @@
 //! In `tests/data/host_differences.txt`, `== TITLE` begins a case. `---` separates the readings, whose tabs are written as
 //! `;`. The last part lists the differences that the last reading must show.
 
-use super::{Excuse, Health, HostState, RestartedUnit, Watch};
+use super::{Differences, Excuse, Health, HostState, RestartedUnit};
 
 fn reading(lines: &str) -> HostState {
     let text = format!("boot one 1000\nsystemd running\nephemeral 32768 60999\n{lines}\nend");
@@ -22,7 +22,7 @@ fn only_losses_are_differences() {
         let (before, excuse) = (reading(before), |name: &str| {
             name.contains("excused").then_some(Excuse::Ended)
         });
-        let mut watch = Watch::new(&before, &excuse);
+        let mut watch = Differences::new(&before, &excuse);
         let found = later.iter().fold(Vec::new(), |_, now| watch.look(&reading(now)));
         let found = Vec::from_iter(found.iter().map(|it| format!("{it:?}").replace('"', "")));
         assert_eq!(found.join(" "), expected.trim(), "{title}");
@@ -62,7 +62,7 @@ unit Id=own.service;ActiveState=active;FragmentPath=/etc/systemd/system/own.serv
     let now =
         reading("unit Id=packaged.service;LoadState=not-found\nunit Id=own.service;LoadState=not-found");
     for (expects_removals, lost) in [(false, 2), (true, 1)] {
-        let mut watch = Watch::new(&before, &|_| None);
+        let mut watch = Differences::new(&before, &|_| None);
         watch.expects_removals = expects_removals;
         assert_eq!(watch.look(&now).len(), lost);
     }

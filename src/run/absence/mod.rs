@@ -25,10 +25,9 @@ use super::change::pools::Return;
 use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::gate::Baseline;
-use super::gate::comparison::Comparison;
 use super::gate::overrides::TAKEN_OUT;
 use super::progress::{Look, Progress};
+use super::watch::{Baseline, BlockEnd, Change, Changed, Went};
 use crate::check::VerbDefinition;
 use crate::check::conventions::{ON_LEAVE_POOLS, ON_PUT_BACK, is_called_by_name};
 use crate::inventory::{Absence, AbsenceCommand, LEAVING, NodeName, OUT, UNKNOWN};
@@ -126,9 +125,9 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
         }
         let needs_reading = answers && self.returns()?.before.is_none();
         let mut baseline = None;
-        if let Some(comparison) = Comparison::of(run, context).filter(|_| needs_reading) {
-            comparison.begin().await?;
-            baseline = comparison.take_baseline();
+        if needs_reading {
+            run.watch().before_change(context, Change::WholeHost).await?;
+            baseline = run.watch().record(node).due.after_take_out.take();
         }
         self.save(OUT, baseline).await?;
         Ok(Value::text(""))
@@ -330,11 +329,10 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
             ))?;
         }
         self.await_host().await?;
-        let comparison = Comparison::of(run, context);
-        if let Some(comparison) = &comparison {
-            comparison.set_baseline(returns.baseline());
-            comparison.after_reboot().await?;
-        }
+        let watch = run.watch();
+        watch.restore_baseline(context, returns.baseline());
+        // It may have booted meanwhile.
+        watch.after_change(context, Changed::Boot, Went::Well).await?;
         let roles = run
             .gate()
             .without_idle_guards(context, node, run.roles_of(node))
@@ -346,20 +344,15 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
         let is_pool = |role: &&ServiceTarget| run.plan.program.is_pool_membership(&role.service);
         let pools = Vec::from_iter(roles.iter().filter(is_pool).cloned());
         run.gate().leave_all_but(context, node, roles, &pools).await?;
-        if let Some(comparison) = &comparison {
-            comparison.end().await?;
-            comparison.judge_flaws().await?;
-        }
+        watch.end_block(context, BlockEnd::Repair).await?;
         for name in &returns.units {
             let mut unit = RestartedUnit::running(0);
             unit.allow_crashes();
-            run.gate()
-                .watch()
-                .add_unit(context, name.clone(), unit, returns.as_root);
+            watch.add_unit(context, name.clone(), unit, returns.as_root);
         }
         // A crash may have been the reason for the record, so no client comes before the units have had their time.
         if self.record().is_some_and(|it| it.is_of_run()) {
-            run.gate().watch().look_last(context).await?;
+            watch.end_block(context, BlockEnd::Absence).await?;
         }
         let mut by_modules = run.plan.calls_of(|name| name == ON_PUT_BACK);
         if !returns.lacks_blocks {

@@ -19,9 +19,8 @@ use crate::plan::{ServiceTarget, Step, StepKind, steps_within};
 use crate::run::cleanup::{Cleanup, Cleanups, Due};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
-use crate::run::gate::Baseline;
-use crate::run::gate::comparison::Comparison;
 use crate::run::gate::overrides::TAKEN_OUT;
+use crate::run::watch::Baseline;
 use crate::transport::resume_names::REPEAT_AFTER_REPAIR;
 
 /// What `begin_check` has noted.
@@ -252,7 +251,10 @@ impl Records<'_, '_> {
     fn close_if_back(&self, node: &NodeName, returns: &Returns) -> bool {
         let is_back = returns.blocks.is_empty()
             && returns.unstored.is_none()
-            && !self.0.state.borrow().gate.uncompared().contains_key(node);
+            && !self
+                .0
+                .watch()
+                .recall(node, |record| record.due.latest().is_some());
         if is_back {
             self.close(node);
         }
@@ -334,7 +336,7 @@ impl Records<'_, '_> {
                 .split_off(work.members.len().saturating_sub(check.members));
         });
         for member in &passed {
-            self.0.gate().watch().add_member(context, member);
+            self.0.watch().add_member(context, member);
         }
         if check.has_own_record {
             self.close(node);
@@ -391,7 +393,7 @@ impl Records<'_, '_> {
         }
         let own = NodeSet::from_iter(run.environment.absences.borrow().out().map(Absence::node));
         let mut hosts = NodeSet::from_iter(run.out.hosts.borrow().keys().cloned());
-        hosts.insert_all(&run.state.borrow().gate.uncompared().into_keys().collect());
+        hosts.insert_all(&run.watch().records().uncompared().cloned().collect());
         for node in own.iter().filter(|it| self.keeps(it)) {
             let record = self.record(node).unwrap_or_default();
             if kind.is_none() && !run.recovery().has_given_up(node) {
@@ -428,7 +430,7 @@ impl Records<'_, '_> {
         let mut work = run.out.hosts.borrow().get(node).cloned().unwrap_or_default();
         let mut returns = self.returns(node);
         self.keep_owed_blocks(node, &mut returns);
-        let baseline = run.state.borrow().gate.uncompared().remove(node);
+        let baseline = run.watch().recall(node, |record| record.due.latest().cloned());
         work.members
             .extend(baseline.iter().flat_map(|it| it.members.clone()));
         let is_silent = failure
@@ -495,8 +497,8 @@ impl Records<'_, '_> {
     ) -> Option<String> {
         let look = async |run: &Executor<'_>, context: &ExecutionContext| {
             run.state.borrow_mut().stopped = self.0.state.borrow().stopped.clone();
-            if let Some((comparison, baseline)) = Comparison::of(run, context).zip(baseline)
-                && let Some(doubt) = comparison.find_doubt(baseline).await
+            if let Some(baseline) = baseline
+                && let Some(doubt) = run.watch().find_doubt(context, baseline).await
             {
                 return Some(doubt);
             }

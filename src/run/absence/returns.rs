@@ -13,7 +13,7 @@ use crate::library::HostState;
 use crate::plan::{Plan, ServiceTarget, Step, StepKind, steps_within};
 use crate::run::cleanup::{Cleanup, Due};
 use crate::run::execution_context::ExecutionContext;
-use crate::run::gate::Baseline;
+use crate::run::watch::Baseline;
 use crate::value::StoredValue;
 
 /// The data of a record. It is stored on nodes, so later releases must read it.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::ServiceTarget;
-use crate::run::gate::Baseline;
+use crate::run::watch::Baseline;
 
 #[derive(Default)]
 pub(in crate::run) struct OutState {

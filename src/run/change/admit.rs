@@ -52,7 +52,7 @@ impl HostChange<'_, '_> {
             StepKind::Undo(_, otherwise) => otherwise.is_empty(),
             _ => false,
         };
-        let commands = run.gate().host_watch().commands(context, on, self.node);
+        let commands = run.watch().commands(context, on, self.node);
         let awaits_change = |call: &&CommandCall| {
             on.body
                 .iter()
@@ -225,7 +225,7 @@ impl HostChange<'_, '_> {
 
     /// Whether the host leaves its pools for its whole block: a command has restarted something elsewhere, or may.
     async fn drains(&self, on: &OnStep, out: &ExecutionContext) -> bool {
-        let (run, context, watch) = (self.run, self.context, self.run.gate().host_watch());
+        let (run, context, watch) = (self.run, self.context, self.run.watch());
         let commands = watch.commands(context, on, self.node);
         if commands.is_empty() || self.pools().is_empty() {
             return false;
@@ -249,8 +249,7 @@ impl HostChange<'_, '_> {
     async fn is_first_of_pool(&self) -> bool {
         let (run, node, pools) = (self.run, self.node, self.pools());
         let is_new = |pool: &ServiceTarget| {
-            run.plan.can_drain(&pool.service)
-                && !run.gate().host_watch().has_tried(&run.group_of(&pool.service))
+            run.plan.can_drain(&pool.service) && !run.watch().has_tried(&run.group_of(&pool.service))
         };
         if !pools.iter().any(is_new) {
             return false;

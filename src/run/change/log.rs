@@ -144,7 +144,7 @@ impl HostChange<'_, '_> {
             None => read_orders(act.command.as_str()),
         };
         if !is_copy {
-            self.run.gate().host_watch().note_change(self.node);
+            self.run.watch().records().passes.forget_watches_of(self.node);
         }
         let mut log = self.log();
         log.sent.push(context.step);

@@ -26,10 +26,10 @@ use std::cell::RefCell;
 use super::cleanup::{Cleanup, Cleanups, Lasting, Stage, take_lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use super::gate::comparison::Comparison;
+use super::watch::BlockEnd;
 use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FAILING_HOST};
 use crate::inventory::NodeName;
-use crate::journal::RunHistory;
+use crate::journal::{RunFailureKind, RunHistory};
 use crate::plan::{OnStep, Step};
 use crate::value::Value;
 
@@ -79,7 +79,10 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if has_failed(&outcome) {
             checks.extend(self.checks_of_pools());
             outcome = Box::pin(self.roll_back_block(outcome, cleanups, checks)).await;
-            run.gate().host_watch().give_up(self.node, on, &outcome);
+            let is_accepted =
+                on.is_tolerating() || !run.is_runbook || matches!(outcome, Err(Interrupt::GivenUp(_)));
+            run.watch()
+                .update(self.node, |record| record.give_up(is_accepted));
             has_acted = !self.is_as_before(&outcome);
         }
         run.state.borrow_mut().changes.remove(&self.context.body());
@@ -98,7 +101,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         for check in cleanups.borrow_mut().extract_if(.., is_check) {
             run.settle_cleanup(&check);
         }
-        run.gate().host_watch().note_unchanged(self.node);
+        run.watch().record(self.node).note_unchanged();
     }
 
     /// A host that has failed its check before the block proves nothing by failing it again, unless the unfinished change of
@@ -132,32 +135,35 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if has_failed(&outcome) {
             return outcome;
         }
-        let comparison = Comparison::of(run, self.context).filter(|_| outcome.is_ok() && !is_nested);
-        if !is_nested {
-            let watch = run.gate().host_watch();
-            Box::pin(watch.end_block(self.context, outcome.is_err())).await?;
-        }
-        // A `try` may have caught a difference, and repaired it.
-        let was_unwell = comparison.as_ref().filter(|it| it.has_failed());
-        if let Some(comparison) = was_unwell {
-            Box::pin(comparison.end()).await?;
-        }
-        if let Some(comparison) = comparison.as_ref().filter(|_| on.is_last_change(run.plan)) {
-            Box::pin(comparison.judge_flaws()).await?;
-        }
+        let is_skipped = outcome.is_err();
+        let end = BlockEnd::Steps { on, is_skipped };
+        let was_unwell = !is_nested && run.watch().end_block(self.context, end).await?;
         outcome = Box::pin(self.return_waiting(outcome)).await;
         if has_failed(&outcome) {
             return outcome;
         }
-        if let Some(comparison) = was_unwell {
-            comparison.demand_pools()?;
+        if was_unwell {
+            self.demand_pools()?;
         }
         outcome = run.clean_up(outcome, self.take(cleanups, Stage::Watch)).await;
         if outcome.is_ok() && self.context.path.bodies().count() == 1 && !self.context.is_cleanup {
-            let watch = run.gate().watch();
-            Box::pin(watch.after_block(self.context, on, self.owes_rollback())).await?;
+            let can_roll_back = self.owes_rollback();
+            run.watch()
+                .end_block(self.context, BlockEnd::Return { on, can_roll_back })
+                .await?;
         }
         outcome
+    }
+
+    /// A host that was repaired after a failed comparison must not count as done while it takes no traffic.
+    fn demand_pools(&self) -> Result<(), Interrupt> {
+        let roles = self.run.roles_of(self.node).into_iter();
+        let mut pools = roles.filter(|role| self.run.plan.program.is_pool_membership(&role.service));
+        if pools.any(|pool| self.run.gate().tokens_of(&pool).contains(self.node)) {
+            let message = format!("{} is well again, but still out of its pools", self.node);
+            return Err(self.context.fail(RunFailureKind::Failed, message));
+        }
+        Ok(())
     }
 
     fn find(&self, cleanups: &Cleanups, stage: Stage) -> Vec<Cleanup> {

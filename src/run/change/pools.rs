@@ -10,7 +10,6 @@ use crate::journal::{BLOCK_ENDED, DebtKind};
 use crate::plan::{ServiceTarget, leaving_verbs};
 use crate::run::cleanup::{Cleanup, Cleanups, Due, Lasting, Stage};
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
-use crate::run::gate::comparison::Comparison;
 
 /// What brings a host back at the end of a take-out.
 #[derive(Debug, Clone)]
@@ -128,8 +127,7 @@ impl HostChange<'_, '_> {
             return Err(failure);
         }
         // Its health check may pass, but quorate knows better.
-        let is_unwell =
-            outcome.is_err() && Comparison::of(run, self.context).is_some_and(|it| it.has_failed());
+        let is_unwell = outcome.is_err() && run.watch().is_unwell(self.context);
         let stays_out = |it: &mut Cleanup| {
             let mut parts = it.parts_in_block();
             is_unwell && it.due == Due::AfterFailure && parts.any(|part| part.starts_with(ON_LEAVE_POOLS))

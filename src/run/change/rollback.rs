@@ -8,7 +8,7 @@ use crate::journal::{CaughtBy, DebtKind, EventKind, RunFailureKind};
 use crate::plan::{Step, StepKind, describe_step, is_take_out, steps_within};
 use crate::run::cleanup::{Cleanup, Cleanups, Due, Stage};
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome, Undoing};
-use crate::run::gate::comparison::Comparison;
+use crate::run::watch::BlockEnd;
 use crate::shell::{Opacity, OrderKind, read_orders};
 use crate::syntax::{Expression, Quoting, ServiceAction, Template, TemplatePart};
 use crate::transport::Decision;
@@ -168,12 +168,7 @@ impl HostChange<'_, '_> {
                 (inner.frame, inner.path) = (check.context.frame.clone(), check.context.path.child("again"));
                 run.scoped(inner, &check.steps).await?;
             }
-            run.gate().host_watch().compare(&there, self.node).await?;
-            if let Some(comparison) = Comparison::of(run, &there) {
-                comparison.end().await?;
-                comparison.judge_flaws().await?;
-            }
-            Ok(())
+            run.watch().end_block(&there, BlockEnd::Repair).await.map(drop)
         };
         let checked = Box::pin(checked).await;
         let is_well = checked.is_ok();

@@ -6,7 +6,6 @@ use super::HostChange;
 use super::log::Activation;
 use crate::journal::EventKind;
 use crate::run::act::{Act, CompletionCheck};
-use crate::run::gate::host_reading::{may_read_as_root, read_logs};
 use crate::shell::{Ended, Order, OrderKind, full_name, read_orders};
 use crate::transport::{Purpose, Request};
 use crate::value::{CommandLine, Privilege, quote};
@@ -36,8 +35,8 @@ impl HostChange<'_, '_> {
         let there = self.context.comparing(self.node, self.context.as_root);
         // A plain `restart` uses sudo by itself.
         let as_root =
-            may_read_as_root(run, &there) || activations.iter().any(|activation| activation.as_root);
-        let log = read_logs(run, &there, &units, as_root).await;
+            run.watch().may_read_as_root(&there) || activations.iter().any(|activation| activation.as_root);
+        let log = run.watch().read_logs(&there, &units, as_root).await;
         if !log.is_empty() {
             run.record(EventKind::Note {
                 place: self.context.further("its log").place(),
@@ -97,8 +96,9 @@ impl HostChange<'_, '_> {
     /// systemd refuses to reload a unit that has ended. If the block's reload has ended it, this starts it.
     pub(super) fn start_instead(&self, reload: &Activation) -> Option<Activation> {
         let units = &reload.order.units;
-        let watch = self.run.gate().watch();
-        let has_run = |unit: &String| watch.has_reloaded(self.node, &full_name(unit));
+        let watch = self.run.watch();
+        let has_run =
+            |unit: &String| watch.recall(self.node, |record| record.reloaded.contains(&full_name(unit)));
         if reload.order.kind != OrderKind::Reload || units.is_empty() || !units.iter().all(has_run) {
             return None;
         }

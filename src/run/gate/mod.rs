@@ -26,13 +26,9 @@
 //! 8. A resume replays a step with the checks that it had. A check that is newer than the journal applies to the
 //!    steps that have yet to act.
 //! 9. The order, the budgets and the guards before one step judge the same replies: `reading`.
-//! 10. After a reboot, a package upgrade or `losing $node`, a host is back only if it is as it was before: `comparison`.
-//! 11. No further host goes down, and the run does not succeed, if a unit that it restarted has not stayed up: `crash_watch`.
-//! 12. A reboot waits for the programs that block a shutdown: `inhibitors`.
-//! 13. A command that has restarted or ended something on one host counts as a restart on the others: `host_watch`.
-//! 14. A job does not go on beside a host that it has broken: `absence/left.rs`.
-//! 15. After any other change, the first host of an `on` is compared, too: `host_watch`.
-//! 16. A run does not succeed if a compared host keeps a fault that would show only later: `flaws`.
+//! 10. A reboot waits for the programs that block a shutdown: `inhibitors`.
+//! 11. No further host goes down if a changed one is not well; `watch/` decides that.
+//! 12. A job does not go on beside a host that it has broken: `absence/left.rs`.
 //!
 //! The checker and the judge of a rehearsal keep their own versions: they work without a cluster,
 //! or as a second opinion. `tests/integration/run/gate.rs` puts the same situations to all of them, and
@@ -40,18 +36,10 @@
 
 pub(super) mod absence;
 mod at_risk;
-pub(super) mod comparison;
 pub(super) mod count;
-pub(super) mod crash_watch;
 mod dependents;
-mod excuses;
-mod flaws;
 pub(super) mod forecast;
-pub(super) mod host_reading;
-pub(super) mod host_watch;
 pub(super) mod inhibitors;
-mod members;
-mod missing_units;
 pub(super) mod overrides;
 mod returns;
 mod state;
@@ -67,13 +55,13 @@ use tokio::task::unconstrained;
 
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
+use super::watch::Leaving;
 use crate::check::conventions::ON_HAND_OVER;
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::plan::{Hooks, ServiceTarget, Step};
 use absence::Absent;
-use crash_watch::CrashWatch;
-pub(super) use state::{Baseline, GateState};
+pub(super) use state::GateState;
 
 const FURTHER_TRIES: usize = 3;
 const TRY_EVERY: Duration = Duration::from_secs(5);
@@ -117,14 +105,15 @@ impl<'r, 'w> Gate<'r, 'w> {
         self.check_host(context, node).await.map_err(Refusal::Host)?;
         let checked = self.check_services(context, node, target).await;
         // This comes second, to use the same replies. A budget may have refused because of what it finds.
-        self.watch()
-            .check_members(context, target)
+        self.run
+            .watch()
+            .before_next_host(context, Leaving::Services(target))
             .await
             .map_err(Refusal::Host)?;
         checked.map_err(Refusal::Service)?;
         for one in target {
             self.run.reconciler().stop_relying(Some(one), node);
-            self.watch().forget_service(node, one);
+            self.run.watch().forget_service(node, one);
             if !context.is_losing(one, node) {
                 self.take_token(context, node, one);
             }
@@ -142,7 +131,10 @@ impl<'r, 'w> Gate<'r, 'w> {
     ) -> Result<(), Interrupt> {
         self.check_host(context, node).await?;
         let asked = self.ask_services_ahead(context, node, target, with_guards).await;
-        self.watch().check_members(context, target).await?;
+        self.run
+            .watch()
+            .before_next_host(context, Leaving::Services(target))
+            .await?;
         asked
     }
 
@@ -182,7 +174,7 @@ impl<'r, 'w> Gate<'r, 'w> {
         node: &NodeName,
         target: &ServiceTarget,
     ) {
-        self.watch().forget_service(node, target);
+        self.run.watch().forget_service(node, target);
         self.take_token(context, node, target);
     }
 
@@ -197,7 +189,10 @@ impl<'r, 'w> Gate<'r, 'w> {
         self.absent().refuse(context, node).await?;
         self.run.records().check_still_out(context).await?;
         self.run.left_hosts().refuse_others(context, node).await?;
-        self.watch().check(context).await
+        self.run
+            .watch()
+            .before_next_host(context, Leaving::Anything)
+            .await
     }
 
     async fn check_services(
@@ -318,14 +313,6 @@ impl<'r, 'w> Gate<'r, 'w> {
 
     pub(in crate::run) fn absent(&self) -> Absent<'r, 'w> {
         Absent(self.run)
-    }
-
-    pub(in crate::run) fn watch(&self) -> CrashWatch<'r, 'w> {
-        CrashWatch(self.run)
-    }
-
-    pub(in crate::run) fn host_watch(&self) -> host_watch::HostWatch<'r, 'w> {
-        host_watch::HostWatch(self.run)
     }
 
     /// The checks before the first step.

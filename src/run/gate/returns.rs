@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use super::Gate;
-use super::host_reading::{may_read_as_root, read_logs};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::messages;
 use crate::plan::{ServiceTarget, order_services};
 use crate::run::execution_context::{ExecutionContext, Interrupt, Started};
 use crate::run::overlap::NextWait;
+use crate::run::watch::{Changed, Went};
 use crate::shell::Ended;
 use crate::syntax::ServiceAction;
 
@@ -75,12 +75,17 @@ impl Gate<'_, '_> {
         if let Some(hooks) = services.hooks(target)
             && let Err(interrupt) = services.hook(context, target, "start", &hooks.after_start).await
         {
-            self.watch().add_failed_service(context, target).await;
+            self.run
+                .watch()
+                .after_change(context, Changed::Service(target, began), Went::Badly)
+                .await?;
             return Err(interrupt);
         }
         self.return_token(node, target);
-        self.watch().add_service(context, target, began).await;
-        self.watch().add_member(context, target);
+        self.run
+            .watch()
+            .after_change(context, Changed::Service(target, began), Went::Well)
+            .await?;
         if context.is_concurrent {
             // Another host's reading may still show this member as down.
             self.run.reading.end();
@@ -149,7 +154,11 @@ impl Gate<'_, '_> {
         if self.run.services().comes_up(context, node, target).await? {
             return Ok(());
         }
-        self.watch().add_failed_service(context, target).await;
+        let started = Changed::Service(target, self.run.now());
+        self.run
+            .watch()
+            .after_change(context, started, Went::Badly)
+            .await?;
         let message = messages::down_after_losing(&target.name(), &node);
         let help = match self.run.state.borrow().stopped.has_any_of(target, node) {
             _ if self.run.absence.has_begun.get() => format!("start {} on {node}", target.name()),
@@ -183,7 +192,10 @@ impl Gate<'_, '_> {
         );
         let units = Vec::from_iter(units.iter().map(String::as_str));
         let there = context.further("log");
-        read_logs(self.run, &there, &units, may_read_as_root(self.run, context)).await
+        self.run
+            .watch()
+            .read_logs(&there, &units, self.run.watch().may_read_as_root(context))
+            .await
     }
 
     /// Waits for a service that a command has restarted. One that stays stopped keeps counting as lost: a later step may start it.

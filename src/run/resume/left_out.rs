@@ -7,6 +7,7 @@ use crate::journal::{RunFailureKind, RunHistory};
 use crate::plan::{Step, StepKind};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
+use crate::run::watch::HostRecord;
 use crate::transport::{Answer, Question, QuestionKind};
 
 pub(in crate::run) const LEFT_OUT: &str = "left out by the resume";
@@ -111,7 +112,7 @@ impl Executor<'_> {
                 let _ = self.gate().confirm_back(&there, &role).await;
             }
         }
-        self.gate().watch().forget_host(node);
+        self.watch().update(node, HostRecord::forget_all_units);
     }
 
     /// Counts the services that do not run on these hosts as down.

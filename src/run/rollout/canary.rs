@@ -1,4 +1,4 @@
-//! The pace of a concurrent `on` whose effect only the run can tell; see `gate/host_watch.rs`.
+//! The pace of a concurrent `on` whose effect only the run can tell; see `watch/commands.rs`.
 //!
 //! One host of each group goes before the others of that group. If the block restarts something, at most half of each
 //! group works at once, and one host of each pool.
@@ -14,39 +14,43 @@ use crate::messages;
 use crate::plan::OnStep;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
-use crate::run::gate::host_watch::HostWatch;
+use crate::run::watch::{Trial, Watch};
 use crate::syntax::CommandCall;
 
 struct Group {
     hosts: NodeSet,
     /// How many of them may run a restart at once.
     room: usize,
-    /// Whether one of them has tried the commands, and finished well.
-    is_proven: bool,
     /// Whether the block is known beforehand to take them down.
     is_paced: bool,
 }
 
-pub(super) struct Canaries<'a, 'w> {
-    watch: HostWatch<'a, 'w>,
+pub(super) struct Canaries<'a> {
+    watch: Watch<'a>,
+    /// Passed by a host that has finished its block, and changed something.
+    block: Trial,
+    /// Passed by one that has also tried the commands.
+    safe_block: Trial,
     commands: Vec<&'a CommandCall>,
     groups: Vec<Group>,
     cold: NodeSet,
 }
 
-impl<'a, 'w> Canaries<'a, 'w> {
+impl<'a> Canaries<'a> {
     /// `None` if these hosts need none. `all` are the hosts of the `on`, of which some are `done`.
     pub async fn of(
-        run: &'a Executor<'w>,
+        run: &'a Executor<'_>,
         context: &ExecutionContext,
         (on, width): (&'a OnStep, usize),
         (all, batch, done): (&NodeSet, &NodeSet, &NodeSet),
-    ) -> Option<Canaries<'a, 'w>> {
+    ) -> Option<Canaries<'a>> {
         if context.outage.is_some() || context.is_hook {
             return None;
         }
         let mut canaries = Canaries {
-            watch: run.gate().host_watch(),
+            watch: run.watch(),
+            block: Trial::Block(context.path.clone()),
+            safe_block: Trial::SafeBlock(context.path.clone()),
             commands: Vec::new(),
             groups: Vec::new(),
             cold: NodeSet::default(),
@@ -63,7 +67,6 @@ impl<'a, 'w> Canaries<'a, 'w> {
                 canaries.groups.push(Group {
                     hosts: group.intersection(all),
                     room,
-                    is_proven: false,
                     is_paced: true,
                 });
             }
@@ -78,13 +81,16 @@ impl<'a, 'w> Canaries<'a, 'w> {
         if canaries.groups.is_empty() && canaries.cold.is_empty() {
             return None;
         }
-        done.iter().for_each(|it| canaries.note_done(it));
+        // A retry of the `on` has new canaries.
+        let is_own = |trial: &Trial| [&canaries.block, &canaries.safe_block].contains(&trial);
+        run.watch().records().passes.forget(is_own);
+        done.iter().for_each(|node| canaries.note_done(node));
         Some(canaries)
     }
 
     async fn add_watched_groups(
         &mut self,
-        run: &'a Executor<'w>,
+        run: &'a Executor<'_>,
         context: &ExecutionContext,
         on: &'a OnStep,
         (all, batch): (&NodeSet, &NodeSet),
@@ -113,7 +119,6 @@ impl<'a, 'w> Canaries<'a, 'w> {
             self.groups.push(Group {
                 hosts: hosts.intersection(&watched),
                 room,
-                is_proven: false,
                 is_paced: false,
             });
         };
@@ -142,21 +147,31 @@ impl<'a, 'w> Canaries<'a, 'w> {
             .iter()
             .filter(|it| it.hosts.contains(node))
             .all(|group| {
-                if group.is_proven && !restarts && !group.is_paced {
+                let trial = if group.is_paced {
+                    &self.block
+                } else {
+                    &self.safe_block
+                };
+                let is_proven = self
+                    .watch
+                    .records()
+                    .passes
+                    .by_any(trial, |other| group.hosts.contains(other));
+                if is_proven && !restarts && !group.is_paced {
                     return true;
                 }
-                let room = if group.is_proven { group.room } else { 1 };
+                let room = if is_proven { group.room } else { 1 };
                 busy.iter().filter(|it| group.hosts.contains(it)).count() < room
             })
     }
 
-    pub fn note_done(&mut self, node: &NodeName) {
-        if self.watch.is_unchanged(node) {
+    pub fn note_done(&self, node: &NodeName) {
+        if self.watch.recall(node, |record| record.is_unchanged) {
             return;
         }
-        let is_proof = self.watch.is_proof(node, &self.commands);
-        for group in &mut self.groups {
-            group.is_proven |= (is_proof || group.is_paced) && group.hosts.contains(node);
+        self.watch.records().passes.add(self.block.clone(), node);
+        if self.watch.is_proof(node, &self.commands) {
+            self.watch.records().passes.add(self.safe_block.clone(), node);
         }
     }
 }

@@ -141,7 +141,7 @@ impl Executor<'_> {
         inner.turn.is_rollout = self.is_rollout(context, on);
         inner.turn.is_only_host = nodes.len() == 1 || on.any;
         if context.node().is_none() && !context.is_hook {
-            self.gate().host_watch().begin_rollout();
+            self.watch().records().begin_rollout();
         }
         let mut options = self.on_options(&mut inner, on).await?;
         if !left_out.is_empty() && self.plan.needs_whole_order(on) {

@@ -10,7 +10,6 @@ use crate::run::change::HostChange;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::run::resume::left_out::LEFT_OUT;
-use crate::syntax::OnOption;
 use crate::value::Value;
 
 impl Executor<'_> {
@@ -67,9 +66,7 @@ impl Executor<'_> {
         let changes_host = context.node().is_none() && on.body.iter().any(Step::acts);
         if changes_host && !is_left_out && included.is_ok() {
             included = self.left_hosts().begin_block(&inner, on, &node).await;
-            self.gate().watch().forget_members(&node);
         }
-        let watch = self.gate().host_watch();
         if !self.plan.inventory.installation.services.is_empty() || !on.checked_groups(self.plan).is_empty() {
             // A rehearsal also replays a journal to begin in the middle of a run.
             inner.turn.is_resumed |= self
@@ -78,12 +75,9 @@ impl Executor<'_> {
                 .is_some_and(|it| it.is_resumed() && it.has_reached(&path));
             inner.turn.activates = on.activates(self.plan);
         }
-        inner.turn.is_follower = self.gate().watch().has_canary(context.step, &node);
-        let watched = watch.commands(&inner, on, &node);
-        inner.turn.watched = watched.iter().map(|it| it.command.span).collect();
-        if changes_host && !is_left_out && included.is_ok() && watch.may_compare(&inner, on) {
-            Box::pin(watch.read_before_block(&inner, on, &node)).await;
-        }
+        let watch = self.watch();
+        let is_changed = changes_host && !is_left_out && included.is_ok();
+        watch.begin_block(&mut inner, on, is_changed).await;
         let (mut outcome, has_acted) = match (included, HostChange::of(self, &inner)) {
             (Ok(()), Some(change)) => change.carry_out(on, context.node() == Some(&node)).await,
             (included, _) => (included.map(|()| Value::text("")), false),
@@ -93,17 +87,10 @@ impl Executor<'_> {
             self.missed().note_done(&node, has_acted);
             self.left_hosts().end_block(on, &node).await;
         }
-        let is_tolerating = on
-            .options
-            .iter()
-            .any(|it| matches!(it.node, OnOption::Tolerating(_)));
         match &outcome {
-            Ok(_) | Err(Interrupt::Skipped(_)) => self.gate().watch().end_block(&skipped),
-            Err(Interrupt::RunFailure(_)) if !is_tolerating => {}
-            Err(_) => {
-                self.gate().watch().forget_block(&skipped);
-                watch.forget_flaws(&node);
-            }
+            Ok(_) | Err(Interrupt::Skipped(_)) => watch.update(&node, |record| record.keep_block(&path)),
+            Err(Interrupt::RunFailure(_)) if !on.is_tolerating() => {}
+            Err(_) => watch.update(&node, |record| record.forget_block(&path)),
         }
         if is_left_out && outcome.is_err() {
             outcome = Err(Interrupt::GivenUp(LEFT_OUT.to_owned()));

@@ -21,6 +21,7 @@ use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::run::gate::forecast::Obstacle;
 use crate::run::gate::overrides::TAKEN_OUT;
+use crate::run::watch::Leaving;
 use crate::transport::StepPath;
 use crate::value::{Column, Row, Type, Value, write_duration};
 
@@ -144,7 +145,9 @@ impl Executor<'_> {
         (there.path, there.is_kept) = (context.path.comparing(), false);
         there.turn.at_work = queue.busy.clone();
         let roles: Vec<_> = fleet.roles.iter().map(|(role, _)| role.clone()).collect();
-        self.gate().watch().check_members(&there, &roles).await?;
+        self.watch()
+            .before_next_host(&there, Leaving::Services(&roles))
+            .await?;
         if self.left_hosts().is_rollback() {
             for role in roles
                 .iter()

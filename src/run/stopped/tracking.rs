@@ -25,9 +25,8 @@ impl Services<'_, '_> {
         if act.purpose == Purpose::Act {
             let is_upgrade = self.run.plan.program.origin(context.span) == Origin::PACKAGES;
             self.run
-                .state
-                .borrow_mut()
-                .gate
+                .watch()
+                .records()
                 .note_change(node, &act.command, is_upgrade);
             HostChange::of(self.run, context).inspect(|it| it.note(act, is_well));
         }

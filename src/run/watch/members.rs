@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
+use super::Watch;
 use super::look::{Sighting, place_of_look};
+use super::record::HostRecord;
 use super::watched::{Subject, Watched};
-use super::{CrashWatch, retain_on};
 use crate::diagnostic::Spanned;
 use crate::inventory::NodeName;
 use crate::library::Health;
@@ -13,9 +14,9 @@ use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::syntax::Test;
 
-impl CrashWatch<'_, '_> {
+impl Watch<'_> {
     fn test_of(&self, member: &ServiceTarget, node: &NodeName) -> Option<Spanned<Test>> {
-        let program = &self.0.plan.program;
+        let program = &self.plan.program;
         program
             .works_test(&member.service)
             .or_else(|| program.pool_test(&member.service, node))
@@ -23,58 +24,36 @@ impl CrashWatch<'_, '_> {
 
     /// A member has passed its test after a change.
     pub fn add_member(&self, context: &ExecutionContext, member: &ServiceTarget) {
-        let run = self.0;
-        let is_rollout = self.applies() && run.is_runbook && run.environment.absence_command.get().is_none();
+        let is_rollout = self.sees_units() && self.circumstances.is_runbook && !self.run.is_absence_command();
         let Some(node) = context
             .node()
             .filter(|node| is_rollout && self.test_of(member, node).is_some())
         else {
             return;
         };
-        let watched = Watched {
-            is_paused: true,
-            ..Watched::new(
-                context,
-                member.name(),
-                Subject::Service(member.clone()),
-                run.now(),
-            )
-        };
-        self.state().members.insert((node.clone(), member.key()), watched);
-    }
-
-    /// A later block on the host may mean to take it out of service.
-    pub fn forget_members(&self, node: &NodeName) {
-        retain_on(&mut self.state().members, node, |_| false);
-    }
-
-    pub async fn check_all_members(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
-        let services = self.0.plan.program.guarded_services();
-        let all: Vec<_> = services.cloned().map(ServiceTarget::whole).collect();
-        self.check_members(context, &all).await
+        let subject = Subject::Service(member.clone());
+        let mut watched = Watched::new(context, member.name(), subject, self.run.now());
+        watched.is_paused = true;
+        self.record(node).members.insert(member.key(), watched);
     }
 
     /// Refuses if a changed host no longer serves in one of these services.
-    pub async fn check_members(
+    pub(super) async fn check_members(
         &self,
         context: &ExecutionContext,
         services: &[ServiceTarget],
     ) -> Result<(), Interrupt> {
-        let run = self.0;
         // A member may need what the run has stopped.
-        let is_exempt = context.is_cleanup
-            || context.outage.is_some()
-            || !run.state.borrow().stopped.in_order().is_empty();
-        if is_exempt || self.state().members.is_empty() || run.is_history(context) {
+        let is_exempt = context.is_cleanup || context.outage.is_some() || self.run.has_stopped_anything();
+        if is_exempt || self.plan.inventory.is_simulated || self.run.is_history(context) {
             return Ok(());
         }
         let mut outcome = Ok(());
         for service in services {
-            let failing = Box::pin(self.find_failing(context, service)).await;
-            for seen in failing {
+            for seen in Box::pin(self.find_failing(context, service)).await {
                 let refused = self.refuse(context, &seen);
                 if refused.is_ok() {
-                    self.state().members.remove(&seen.key);
+                    self.record(&seen.node).members.remove(&seen.key);
                 }
                 // The summary must name every such host.
                 outcome = outcome.and(refused);
@@ -84,45 +63,38 @@ impl CrashWatch<'_, '_> {
     }
 
     async fn find_failing(&self, context: &ExecutionContext, service: &ServiceTarget) -> Vec<Sighting> {
-        let run = self.0;
         let key = service.key();
-        let is_watched = |(_, of): &(NodeName, String), watched: &Watched| *of == key && !watched.is_paused;
+        let watched_in = |record: &HostRecord| {
+            record
+                .members
+                .get(&key)
+                .filter(|watched| !watched.is_paused)
+                .cloned()
+        };
         if !self
-            .state()
-            .members
+            .records()
             .iter()
-            .any(|(key, watched)| is_watched(key, watched))
+            .any(|(_, record)| watched_in(record).is_some())
         {
             return Vec::new();
         }
         let mut there = context.catching();
         there.path = context.path.watching();
         there.is_kept = false;
-        let counted = run.gate().count_members(&there, service).await;
-        let Some(counted) = counted.ok().filter(|counted| counted.blind.is_none()) else {
-            return Vec::new();
-        };
         let mut failing = Vec::new();
-        for node in &counted.down.difference(&run.gate().absent().with_tokens(service)) {
-            let key = (node.clone(), key.clone());
-            let watched = || {
-                self.state()
-                    .members
-                    .get(&key)
-                    .filter(|watched| !watched.is_paused)
-                    .cloned()
-            };
+        for node in &self.run.find_down(&there, service).await {
             // A host at work counts as down without a probe, even if it has finished since.
-            if watched().is_some()
+            if self.recall(node, watched_in).is_some()
                 && !context.turn.at_work.contains(node)
-                && !run.is_left_out_host(node)
+                && !self.run.is_left_out(node)
                 && let Some(test) = self.test_of(service, node)
                 && self.keeps_failing(&place_of_look(context, node), service, &test).await
                 // Its host may have taken it down meanwhile.
-                && let Some(watched) = watched()
+                && let Some(watched) = self.recall(node, watched_in)
             {
                 failing.push(Sighting {
-                    key,
+                    node: node.clone(),
+                    key: key.clone(),
                     watched,
                     health: Health::Failing,
                     time_left: Duration::ZERO,
