@@ -67,9 +67,9 @@ pub(super) enum Change<'c> {
 pub(super) enum Changed<'c> {
     WholeHost,
     Boot,
-    Units(UnitChange),
+    Units(Box<UnitChange>),
     Command(&'c CommandCall),
-    Probe(BeforeProbe),
+    Probe(Box<BeforeProbe>),
     /// A service has been started, and has passed its `after start` since that time.
     Service(&'c ServiceTarget, Duration),
 }
@@ -138,12 +138,14 @@ impl<'r> Watch<'r> {
                 }
                 Changed::Boot
             }
-            Change::Units(ended) => Changed::Units(Box::pin(self.before_units(context, ended)).await?),
+            Change::Units(ended) => {
+                Changed::Units(Box::new(Box::pin(self.before_units(context, ended)).await?))
+            }
             Change::Command(call) => {
                 Box::pin(self.before_command(context, call)).await?;
                 Changed::Command(call)
             }
-            Change::Probe => Changed::Probe(Box::pin(self.before_probe(context)).await),
+            Change::Probe => Changed::Probe(Box::new(Box::pin(self.before_probe(context)).await)),
         })
     }
 
@@ -164,10 +166,10 @@ impl<'r> Watch<'r> {
                     Box::pin(comparison.after_reboot()).await?;
                 }
             }
-            Changed::Units(change) => Box::pin(self.after_units(context, change, went != Went::Well)).await,
+            Changed::Units(change) => Box::pin(self.after_units(context, *change, went != Went::Well)).await,
             Changed::Command(_) if went == Went::Unanswered => {}
             Changed::Command(call) => Box::pin(self.after_command(context, call)).await,
-            Changed::Probe(before) => Box::pin(self.after_probe(context, before, went)).await?,
+            Changed::Probe(before) => Box::pin(self.after_probe(context, *before, went)).await?,
             Changed::Service(target, since) if went == Went::Well => {
                 Box::pin(self.add_service(context, target, since)).await;
                 self.add_member(context, target);

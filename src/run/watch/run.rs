@@ -46,7 +46,7 @@ pub(in crate::run) trait Run: Waiter {
     fn is_replaying(&self) -> bool;
     /// Whether the journal shows that an earlier attempt has gone on from here.
     fn is_history(&self, context: &ExecutionContext) -> bool;
-    /// Whether an earlier attempt has failed in this block, or had to begin it anew.
+    /// Whether an earlier attempt has failed in this block, or had to start it over.
     fn is_repeated(&self, context: &ExecutionContext) -> bool;
     /// Whether the command is `take-out` or `put-back`.
     fn is_absence_command(&self) -> bool;
