@@ -286,7 +286,10 @@ impl Checker<'_, '_> {
     /// Ends a block: what was named in it and never used is reported.
     pub(super) fn close(&mut self, mark: usize) {
         for binding in self.scope.close(mark) {
-            if binding.is_used || self.is_built_in || binding.role == Role::Given {
+            // The run itself reads some parameters of the standard modules.
+            let is_standard =
+                || self.is_built_in || self.declared.hints.is_copy_of(&self.module, binding.span);
+            if binding.is_used || binding.role == Role::Given || is_standard() {
                 continue;
             }
             let name = binding.name;

@@ -190,7 +190,7 @@ impl Checker<'_, '_> {
                 },
             }
         }
-        if self.is_shipped_transfer() {
+        if self.is_shipped_transfer() || self.declared.hints.is_copy_of("files", at) {
             return;
         }
         let text = self.shell_text(template);
