@@ -170,11 +170,21 @@ impl EmptyMeaning {
         let (bare, name) = (name.trim_start_matches('$'), format!("`{name}`"));
         match self {
             EmptyMeaning::NamesAnotherFile => crate::messages::empty_in_path(&bare),
-            EmptyMeaning::NamesNoLeader => crate::messages::no_leader_named(&name),
+            EmptyMeaning::NamesNoLeader => format!(
+                "{name} is empty, as it would be during an election; if that is fine, make it a list with \
+                 another name"
+            ),
             EmptyMeaning::ExcludesNobody => crate::messages::empty_as_node(&name),
-            EmptyMeaning::SparesNothing => crate::messages::empty_exception(&name),
-            EmptyMeaning::MatchesEverything => crate::messages::empty_pattern(&name),
-            EmptyMeaning::KeepsDefault => crate::messages::empty_option(&name),
+            EmptyMeaning::SparesNothing => format!(
+                "{name} is empty, so every item differs from it; if that is fine, compare it with \
+                 `\"\"` first"
+            ),
+            EmptyMeaning::MatchesEverything => format!(
+                "{name} is empty, and as a pattern it would match everything; test for that first with `if`"
+            ),
+            EmptyMeaning::KeepsDefault => {
+                format!("{name} is empty, and `copy` would ignore this option; test for that first with `if`")
+            }
         }
     }
 }

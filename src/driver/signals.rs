@@ -14,7 +14,6 @@ use super::connection_options::open_runtime;
 use crate::diagnostic::Span;
 use crate::inventory::NodeSet;
 use crate::journal::{DebtKind, Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace};
-use crate::messages;
 use crate::project::ProjectError;
 use crate::project::read::describe_failure;
 use crate::run::Ending;
@@ -150,7 +149,10 @@ pub(crate) async fn run_with_signals<F: Future>(
             }
             false => terminal.interrupt(),
         }
-        terminal.tell(messages::press_again());
+        terminal.tell(
+            "stopping after the current step; press Ctrl-C again to stop immediately without \
+            knowing whether that step succeeded",
+        );
     }
 }
 

@@ -2,7 +2,6 @@ use super::{Context, EvaluateError, Frame, Stop};
 use crate::check::{ParameterDefinition, named_argument};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
-use crate::messages;
 use crate::syntax::{Arguments, Expression};
 use crate::value::{Secret, Type, Value};
 
@@ -133,7 +132,7 @@ impl Context<'_> {
             (None, Some(default)) => self.evaluate_for(callee, default, &parameter.kind),
             (None, None) if parameter.is_rest => Ok(Value::list(Vec::new())),
             (None, None) => Err(EvaluateError::Arguments {
-                what: messages::missing_argument(&parameter.name),
+                what: format!("`{name}` is missing", name = parameter.name),
                 at,
             }
             .into()),

@@ -1,7 +1,6 @@
 use super::nodes::combine;
 use super::{Context, EvaluateError, Stop};
 use crate::diagnostic::Span;
-use crate::messages;
 use crate::syntax::ArithmeticOperator;
 use crate::value::{Decimal, Value};
 
@@ -33,18 +32,18 @@ impl Context<'_> {
         match calculate(&left, operator, &right) {
             Calculated::Value(value) => Ok(value),
             Calculated::OutOfRange => Err(EvaluateError::Arithmetic {
-                what: messages::out_of_range(&shown),
+                what: format!("{shown} is out of range"),
                 at,
             }
             .into()),
             Calculated::ByZero => Err(EvaluateError::Arithmetic {
-                what: messages::divides_by_zero(&shown),
+                what: format!("{shown} divides by zero"),
                 at,
             }
             .into()),
             Calculated::Mixed => Err(EvaluateError::WrongKind {
                 found: shown,
-                wanted: messages::one_unit().into(),
+                wanted: "a valid calculation: the numbers must have the same unit".into(),
                 at,
             }
             .into()),

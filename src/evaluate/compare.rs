@@ -1,4 +1,5 @@
 use std::cmp::Ordering;
+use std::fmt::Display;
 use std::sync::Arc;
 
 use super::foreign_amount::may_be_amount;
@@ -15,6 +16,8 @@ use crate::value::{
 };
 
 use CompareOperator::{AtLeast, AtMost, In, Is, IsNot, LessThan, Matches, MoreThan, NotIn};
+
+const REGULAR_EXPRESSION: &str = "a regular expression";
 
 impl Context<'_> {
     /// The same for a comparison that may be a part of a verdict.
@@ -53,7 +56,7 @@ impl Context<'_> {
                 return Ok(Truth::from(matches!(operator, Is | In)));
             }
             if !shared.is_empty() && operator == NotIn {
-                return Ok(Truth::Unknown(messages::partly_in(&shared).into()));
+                return Ok(Truth::Unknown(partly_in(&shared).into()));
             }
         }
         let (mut same, others) = match (operator, right) {
@@ -71,7 +74,7 @@ impl Context<'_> {
         if let (NotIn, Truth::No, Value::Nodes(nodes)) = (operator, &same, right) {
             let shared = self.as_nodes(left.clone(), "this node", at)?.intersection(nodes);
             if !shared.is_empty() {
-                return Ok(Truth::Unknown(messages::partly_in(&shared).into()));
+                return Ok(Truth::Unknown(partly_in(&shared).into()));
             }
         }
         if same == Truth::No
@@ -84,7 +87,7 @@ impl Context<'_> {
             } else {
                 (other, left)
             };
-            same = Truth::Unknown(messages::unreadable(&show_line(&text.to_string()), typed).into());
+            same = Truth::Unknown(unreadable(&show_line(&text.to_string()), typed).into());
         }
         Ok(if matches!(operator, IsNot | NotIn) {
             same.not()
@@ -109,10 +112,18 @@ impl Context<'_> {
                 .split('\n')
                 .any(|line| visible_line(line).trim().eq_ignore_ascii_case(word))
             {
-                return Value::unknown(messages::nearly_written(&show_line(word)));
+                return Value::unknown(format!(
+                    "the text has `{text}` as one of several lines, or in another case or colour; say what \
+                     counts, as in `matches /(?im)^…$/`",
+                    text = show_line(word)
+                ));
             }
             if node.as_ref().is_some_and(|it| it.as_str() == word) {
-                return Value::unknown(messages::same_node(&show_line(text), word));
+                return Value::unknown(format!(
+                    "`{text}` is another name of the node {word}; write the node without quotes, or compare \
+                     with a group",
+                    text = show_line(text)
+                ));
             }
         }
         value
@@ -146,7 +157,9 @@ impl Context<'_> {
             }
             (Value::Nodes(nodes), Value::Node(node)) | (Value::Node(node), Value::Nodes(nodes)) => {
                 if nodes.len() > 1 && nodes.contains(node) {
-                    return Truth::Unknown(messages::one_of_several(node, nodes).into());
+                    return Truth::Unknown(
+                        format!("{node} is one of {nodes}, but not all of them; write `in`").into(),
+                    );
                 }
                 Truth::from(nodes.contains(node))
             }
@@ -173,7 +186,13 @@ impl Context<'_> {
             let has_path = matches!(left, Value::Path(_)) || matches!(right, Value::Path(_));
             let [bare, other] = [one, two].map(|it| it.trim_end_matches('/'));
             if has_path && one != two && bare == other && !bare.is_empty() {
-                return Truth::Unknown(messages::differs_in_slash(&show_line(bare)).into());
+                return Truth::Unknown(
+                    format!(
+                        "the two paths differ only in a `/` after `{path}`; give both without it",
+                        path = show_line(bare)
+                    )
+                    .into(),
+                );
             }
             return equal_texts(one, two);
         }
@@ -191,14 +210,21 @@ impl Context<'_> {
                 && self.lists_node(text, node)
                 && self.inventory.find(text).is_none()
             {
-                return Truth::Unknown(messages::nearly_node(&show_line(text), node).into());
+                return Truth::Unknown(
+                    format!(
+                        "`{text}` differs from `{node}` only in case or by further \
+                    words; use the exact name, or `in` with `| lines`",
+                        text = show_line(text)
+                    )
+                    .into(),
+                );
             }
             if let Some(bare) = text_of(text)
                 .map(|it| bare_text(it))
                 .filter(|it| *it != text.to_string())
                 && self.equal(&Value::text(&*bare), other) != Truth::No
             {
-                return Truth::Unknown(messages::differs_in_wrapping(&show_line(&bare)).into());
+                return Truth::Unknown(differs_in_wrapping(&show_line(&bare)).into());
             }
             // JSON has numbers without their units.
             let lacks_unit = matches!(text.kind(), Type::Int | Type::Number)
@@ -206,15 +232,13 @@ impl Context<'_> {
             if (lacks_unit || (text_of(text).is_some() && is_amount(other)))
                 && may_be_amount(text.to_string().trim(), other)
             {
-                return Truth::Unknown(
-                    messages::unreadable(&show_line(text.to_string().trim()), other).into(),
-                );
+                return Truth::Unknown(unreadable(&show_line(text.to_string().trim()), other).into());
             }
         }
         if let (Value::Bool(holds), other) | (other, Value::Bool(holds)) = (left, right)
             && is_foreign_truth(&other.to_string(), *holds)
         {
-            return Truth::Unknown(messages::foreign_truth(&other.to_string().trim()).into());
+            return Truth::Unknown(foreign_truth(&other.to_string().trim()).into());
         }
         let is_single = |it: &Value| text_of(it).is_some() || is_amount(it) || matches!(it, Value::Node(_));
         for (one, other) in [(left, right), (right, left)] {
@@ -223,17 +247,35 @@ impl Context<'_> {
                     return Truth::from(table.rows.is_empty());
                 }
                 (Value::Row(_), Value::Text(text)) if text.starts_with('{') => {
-                    return Truth::Unknown(messages::object_beside_json().into());
+                    return Truth::Unknown(
+                        "one side is JSON text, and the other has been parsed; apply `| \
+                        json` to both, or to neither"
+                            .into(),
+                    );
                 }
                 (Value::Row(row), _)
                     if is_single(other)
                         && text_of(other).is_none_or(|it| !it.is_empty())
                         && row.cells.iter().any(|it| self.equal(it, other).holds()) =>
                 {
-                    return Truth::Unknown(messages::row_for_cell(other).into());
+                    return Truth::Unknown(
+                        format!(
+                            "a whole row is compared with `{other}`, which is one of \
+                        its fields; name that field"
+                        )
+                        .into(),
+                    );
                 }
                 (Value::List(_) | Value::Table(_), _) if is_single(other) => {
-                    return Truth::Unknown(messages::several_for_one(&show_line(&one.to_string())).into());
+                    return Truth::Unknown(
+                        format!(
+                            "`{text}` is a list or table, and the other side is a \
+                        single value; take one item with `| only`, or test each with `none of \
+                        … have`",
+                            text = show_line(&one.to_string())
+                        )
+                        .into(),
+                    );
                 }
                 _ => {}
             }
@@ -293,14 +335,27 @@ impl Context<'_> {
                             && text.contains('\n')
                             && text.split('\n').any(|it| it == left.to_string()) =>
                     {
-                        Truth::Unknown(messages::one_of_its_lines(&show_line(&left.to_string())).into())
+                        Truth::Unknown(
+                            format!(
+                                "`{text}` is only one line of an item of the list; make a \
+                            list of that item with `| lines`",
+                                text = show_line(&left.to_string())
+                            )
+                            .into(),
+                        )
                     }
                     Value::Text(text) if text_of(left).is_some_and(|it| differs_in_zeros(it, text)) => {
-                        Truth::Unknown(messages::padded_number(left, text).into())
+                        Truth::Unknown(
+                            format!(
+                                "`{left}` and `{text}` are one number, but different words; \
+                            read the text as an `int` first"
+                            )
+                            .into(),
+                        )
                     }
                     // In a list, the bare word `yes` is a text.
                     Value::Text(text) if text_of(left).is_some_and(|it| is_other_word_for(it, text)) => {
-                        Truth::Unknown(messages::foreign_truth(&left.to_string().trim()).into())
+                        Truth::Unknown(foreign_truth(&left.to_string().trim()).into())
                     }
                     _ => self.equal(left, value),
                 }))
@@ -331,7 +386,7 @@ fn equal_texts(left: &str, right: &str) -> Truth {
         && !is_return(left, right)
         && !is_return(right, left)
     {
-        return Truth::Unknown(messages::differs_in_wrapping(&show_line(&bare_text(left))).into());
+        return Truth::Unknown(differs_in_wrapping(&show_line(&bare_text(left))).into());
     }
     let hides = |one: &str, two: &str| {
         unmasked_forms(one)
@@ -347,7 +402,7 @@ fn equal_texts(left: &str, right: &str) -> Truth {
         return Truth::Unknown(messages::lost_bytes(&show_line(left)).into());
     }
     if left != right && truth_of(left).is_some() && truth_of(left) == truth_of(right) {
-        return Truth::Unknown(messages::spelled_truth(&left, &right).into());
+        return Truth::Unknown(spelled_truth(&left, &right).into());
     }
     Truth::from(left == right)
 }
@@ -464,7 +519,7 @@ fn ordered(left: &Value, operator: CompareOperator, right: &Value, at: Span) -> 
     }
     answer(&found, left, right, holds).ok_or_else(|| {
         let found = format!("comparing {left} with {right}");
-        let wanted = messages::ordered_pair().into();
+        let wanted = "possible".into();
         EvaluateError::WrongKind { found, wanted, at }.into()
     })
 }
@@ -475,14 +530,14 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
         let found = right.to_string();
         return Err(EvaluateError::WrongKind {
             found,
-            wanted: messages::regular_expression().into(),
+            wanted: REGULAR_EXPRESSION.into(),
             at,
         }
         .into());
     };
     let compiled = read_regex(expression).map_err(|error| EvaluateError::WrongKind {
         found: format!("/{expression}/ ({error})"),
-        wanted: messages::regular_expression().into(),
+        wanted: REGULAR_EXPRESSION.into(),
         at,
     })?;
     let text = left.to_string();
@@ -495,14 +550,20 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     if let Value::Bool(holds) = left
         && compiled.is_match(&holds.to_string())
     {
-        return Ok(Truth::Unknown(messages::spelled_truth(&text, holds).into()));
+        return Ok(Truth::Unknown(spelled_truth(&text, holds).into()));
     }
     if doubts_anchors
         && matches!(right, Value::Text(_))
         && !expression.starts_with('^')
         && text.contains(&**expression)
     {
-        return Ok(Truth::Unknown(messages::literal_match(expression).into()));
+        return Ok(Truth::Unknown(
+            format!(
+                "the text contains `{expression}`, which does not match as a \
+            regular expression; compare with `is`, or escape its signs"
+            )
+            .into(),
+        ));
     }
     // A row prints without the quotes and the words of its JSON.
     let has_json_word = [("true", "yes"), ("false", "no")]
@@ -519,7 +580,13 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
         _ => false,
     };
     if is_for_json {
-        return Ok(Truth::Unknown(messages::matches_no_json(expression).into()));
+        return Ok(Truth::Unknown(
+            format!(
+                "/{expression}/ is written for JSON, but this value has been \
+            parsed; compare a field, or match the output before `| json`"
+            )
+            .into(),
+        ));
     }
     let is_explicit = expression.contains("\\A") || expression.contains("\\z");
     let text = if let Value::List(_) = left {
@@ -536,12 +603,54 @@ fn matches_expression(left: &Value, right: &Value, doubts_anchors: bool, at: Spa
     };
     for line in text.split('\n') {
         if fits(line) {
-            return Ok(Truth::Unknown(messages::matches_a_line(expression).into()));
+            return Ok(Truth::Unknown(
+                format!(
+                    "/{expression}/ matches one line of the text, but `^` and `$` \
+                mean the ends of all of it; to test each line, write `| lines | where it matches …`, and \
+                for the whole text `\\A` and `\\z`"
+                )
+                .into(),
+            ));
         }
         let shown = visible_line(line);
         if shown != line && fits(&shown) {
-            return Ok(Truth::Unknown(messages::matches_on_screen(expression).into()));
+            return Ok(Truth::Unknown(
+                format!(
+                    "colour codes or other invisible characters keep \
+                `{expression}` from matching; ask the program for plain output"
+                )
+                .into(),
+            ));
         }
     }
     Ok(Truth::No)
+}
+
+fn unreadable(text: &dyn Display, other: &dyn Display) -> String {
+    format!("`{text}` cannot be compared with {other}, so it does not count as different")
+}
+
+fn differs_in_wrapping(text: &dyn Display) -> String {
+    format!(
+        "only quotes, blanks, line ends or colour codes around `{text}` make the difference; remove them \
+         with `| trim` or `match`"
+    )
+}
+
+fn partly_in(some: &dyn Display) -> String {
+    format!(
+        "only {some} of these nodes are in the set; to demand that none is, write `((… & …) | count) is 0`, \
+         and otherwise `not (… in …)`"
+    )
+}
+
+fn foreign_truth(text: &dyn Display) -> String {
+    format!("`{text}` may mean the same as `yes` or `no`; compare it with a text, as in `is \"{text}\"`")
+}
+
+fn spelled_truth(one: &dyn Display, two: &dyn Display) -> String {
+    format!(
+        "`{one}` and `{two}` are different texts, but the same truth; compare with `yes` or `no`, \
+         without quotes"
+    )
 }

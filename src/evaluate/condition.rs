@@ -1,3 +1,4 @@
+use std::fmt::Display;
 use std::sync::Arc;
 
 use super::describe::{describe, describe_compared, describe_demand, describe_quantifier};
@@ -80,7 +81,11 @@ impl Context<'_> {
                     && polarity.acts_on_empty(&quantifier.node, *or_none)
                     && !self.program.origin(written.span).is_standard()
                 {
-                    return Ok(Truth::Unknown(messages::no_rows_to_judge().into()));
+                    return Ok(Truth::Unknown(
+                        "the table has no rows; if that is as good as a yes, add `or \
+                        none`, and otherwise test its `count` first"
+                            .into(),
+                    ));
                 }
                 self.quantify(frame, &quantifier.node, &counted, *or_none)
             }
@@ -189,13 +194,13 @@ impl Context<'_> {
                 let Some(Statement::Value(inner)) =
                     body.first().filter(|_| body.len() == 1).map(|it| &it.node)
                 else {
-                    return Ok(messages::does_not_hold(&describe(&condition.node)));
+                    return Ok(does_not_hold(&describe(&condition.node)));
                 };
                 let mut frame = frame.clone();
                 frame.place = super::ExecutionTarget::Local;
                 self.explain(&frame, inner)?
             }
-            other => messages::does_not_hold(&describe(other)),
+            other => does_not_hold(&describe(other)),
         })
     }
 
@@ -205,7 +210,10 @@ impl Context<'_> {
             Expression::Group(inner) => self.explain_not(frame, inner)?,
             Expression::Not(inner) => self.explain(frame, inner)?,
             Expression::Succeeds(arguments) => self.explain_status(frame, arguments, condition)?,
-            other => messages::must_not_hold(&describe(other)),
+            other => format!(
+                "`{condition}` must be false, but is true",
+                condition = describe(other)
+            ),
         })
     }
 
@@ -217,13 +225,16 @@ impl Context<'_> {
         written: &Spanned<Expression>,
     ) -> Result<String, Stop> {
         let Some(command) = arguments.positional.first() else {
-            return Ok(messages::does_not_hold(&describe(&written.node)));
+            return Ok(does_not_hold(&describe(&written.node)));
         };
         let (ask, reply) = self.answered(frame, (command, false), &arguments.named, written.span)?;
         let node = name_place(&ask);
         Ok(match reply {
             Reply::Ran { status: 0, .. } => {
-                messages::probe_succeeded(&super::probe::abbreviate(&ask.command), &node)
+                format!(
+                    "`{command}` succeeded on {node}",
+                    command = super::probe::abbreviate(&ask.command)
+                )
             }
             Reply::Ran {
                 status,
@@ -249,23 +260,26 @@ impl Context<'_> {
         let counted = self.count_rows(frame, table, condition, Polarity::default())?;
         let (what, rule) = (describe(&table.node), describe(&condition.node));
         if counted.total == 0 {
-            return Ok(messages::no_rows(&what));
+            return Ok(format!(
+                "{what} is empty, and an empty table counts as a failure, because the query may be wrong"
+            ));
         }
         let words = describe_quantifier(quantifier);
         let (yes, total) = (counted.yes.len(), counted.total);
         // No row is more at fault than another.
         if matches!(quantifier, Quantifier::Some) {
-            return Ok(messages::no_row_matches(&rule, &total, &what));
+            return Ok(format!("none of the {total} rows in {what} matches `{rule}`"));
         }
-        let mut text = messages::rows_matching(&rule, &yes, &total, &what, &words);
+        let mut text =
+            format!("`{rule}` matches {yes} of the {total} rows in {what}; it should match {words}");
         let breaking = match quantifier {
             Quantifier::None | Quantifier::AtMost(_) => &counted.yes,
             _ => &counted.no,
         };
         for row in breaking.iter().take(ROWS_SHOWN) {
             let line = match quantifier {
-                Quantifier::None | Quantifier::AtMost(_) => messages::matching_row(row),
-                _ => messages::faulty_row(row),
+                Quantifier::None | Quantifier::AtMost(_) => format!("offending row: {row}"),
+                _ => format!("row that does not match: {row}"),
             };
             text.push_str(&format!("\n    {line}"));
         }
@@ -366,7 +380,7 @@ impl Context<'_> {
             Truth::Unknown(
                 unsure
                     .clone()
-                    .unwrap_or_else(|| messages::unmeasured_row().into()),
+                    .unwrap_or_else(|| "the value for one of the rows could not be determined".into()),
             )
         };
         let between = |sure_yes: bool, sure_no: bool| match (sure_yes, sure_no) {
@@ -440,7 +454,8 @@ impl Context<'_> {
                         super::probe::abbreviate(&ask.command),
                         super::probe::error_summary(&errors, ""),
                     );
-                    self.measured.note("no", messages::no_with_error(&command, &said));
+                    self.measured
+                        .note("no", format!("`{command}` counts as a no{said}"));
                 }
                 Truth::No
             }
@@ -501,7 +516,10 @@ impl Counted {
 fn unless_word(named: Value, name: &str, other: &Value) -> Value {
     let is_word = matches!(other, Value::Text(text) if &**text == name);
     if is_word && !named.is_unknown() && !matches!(named, Value::Node(_)) && named.to_string() != name {
-        return Value::unknown(messages::ambiguous(&messages::name_or_word(&name)));
+        return Value::unknown(messages::ambiguous(&format!(
+            "`{name}` names a column or fact, but is also the text beside it; write \"{name}\" for the \
+             text, or ({name}) for the value"
+        )));
     }
     named
 }
@@ -520,4 +538,8 @@ fn compared_name<'e>(
         }
         _ => None,
     }
+}
+
+fn does_not_hold(condition: &dyn Display) -> String {
+    format!("`{condition}` is false")
 }

@@ -60,7 +60,10 @@ pub enum EvaluateError {
         at: Span,
     },
     /// The table that was read is not the one that a fact declares.
-    #[error("{}", messages::other_columns(fact, wanted, found))]
+    #[error(
+        "fact `{fact}` expects the columns {wanted}, but the first line of the output, read as a header, \
+         has {found}"
+    )]
     #[diagnostic(
         code(evaluate::other_columns),
         help("name the columns after the headings in the output, in lowercase")
@@ -93,7 +96,7 @@ pub enum EvaluateError {
         at: Span,
     },
     /// A probe ran, and did not print what `expect=` says.
-    #[error("{}", messages::probe_output_differs(command, node, pattern))]
+    #[error("the output of `{command}` on {node} does not match /{pattern}/")]
     #[diagnostic(code(evaluate::output_differs))]
     OutputDiffers {
         /// The command.
@@ -121,7 +124,7 @@ pub enum EvaluateError {
         at: Span,
     },
     /// Nothing has this name; the checker finds these before a run.
-    #[error("{}", messages::no_such_name(kind, name))]
+    #[error("there is no {kind} called `{name}`")]
     #[diagnostic(code(evaluate::no_such_name))]
     NoSuchName {
         /// Fact, guard, variable, column, …
@@ -166,7 +169,7 @@ pub enum EvaluateError {
         at: Span,
     },
     /// A set of nodes is empty where one is needed.
-    #[error("{}", messages::no_nodes_left())]
+    #[error("none of these nodes remains")]
     #[diagnostic(code(evaluate::no_nodes), help("{}", messages::allow_no_nodes()))]
     NoNodes {
         /// Where the set is written.

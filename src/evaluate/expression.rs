@@ -1,3 +1,4 @@
+use std::fmt::Display;
 use std::sync::Arc;
 
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop, describe};
@@ -24,7 +25,10 @@ impl Context<'_> {
             && let Some(fields) = self.program.item_fields.get(&at)
             && fields.iter().all(|it| row.find(it).is_none())
         {
-            return Value::unknown(messages::object_as_list());
+            return Value::unknown(
+                "this is one JSON object, not a list; pipe the command through `jq '[.[]]'` for a list of \
+                 its values, or `jq '[.]'` for one of itself",
+            );
         }
         value
     }
@@ -234,10 +238,10 @@ impl Context<'_> {
             return Ok(cell.clone());
         }
         if frame.subject.is_some() && self.inventory.variable_names().any(|known| known == name) {
-            return Ok(Value::unknown(messages::no_node_variable(&"this node", &name)));
+            return Ok(Value::unknown(no_node_variable(&"this node", &name)));
         }
         Err(EvaluateError::NoSuchName {
-            kind: messages::named_in_rows().into(),
+            kind: "column, fact, group or node".into(),
             name: name.to_owned(),
             at,
         }
@@ -365,15 +369,12 @@ impl Context<'_> {
                     Ok(Value::text(self.inventory.variables[field].as_str()))
                 }
                 None if field == "address" => Ok(Value::text(self.inventory.address(&node))),
-                None => Ok(Value::unknown(messages::no_node_variable(
-                    &node,
-                    &plain_name(field),
-                ))),
+                None => Ok(Value::unknown(no_node_variable(&node, &plain_name(field)))),
             },
             Value::Unknown(why) => Ok(Value::Unknown(why)),
             other => Err(EvaluateError::WrongKind {
                 found: other.to_string(),
-                wanted: messages::row_or_node().into(),
+                wanted: "a row or a node".into(),
                 at,
             }
             .into()),
@@ -433,7 +434,7 @@ impl Context<'_> {
                 }
                 other => Err(EvaluateError::WrongKind {
                     found: other.to_string(),
-                    wanted: messages::declared_command().into(),
+                    wanted: "a command; declare it `command`, not `string`".into(),
                     at: written.span,
                 }
                 .into()),
@@ -457,4 +458,8 @@ fn unknown(what: &str, why: &str, at: Span) -> Stop {
         at,
     }
     .into()
+}
+
+fn no_node_variable(node: &dyn Display, name: &dyn Display) -> String {
+    format!("{node} has no `{name}` in the inventory")
 }

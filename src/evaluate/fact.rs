@@ -8,7 +8,6 @@ use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::check::{FactDefinition, ModelDefinition};
 use crate::diagnostic::Span;
 use crate::inventory::NodeName;
-use crate::messages;
 use crate::value::{Table, Type, Value};
 
 impl Context<'_> {
@@ -185,7 +184,9 @@ impl Context<'_> {
             let Some(node) = hit else { continue };
             for (column, cell) in table.columns.iter().zip(&mut row.cells) {
                 if !column.is_identity() {
-                    *cell = Value::unknown(messages::lagging_view(&node));
+                    *cell = Value::unknown(format!(
+                        "{node} was taken down, and counts as down until it is confirmed back"
+                    ));
                 }
             }
         }

@@ -2,7 +2,6 @@ use super::context::DOWN_TOGETHER;
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::check::conventions::LOSING;
 use crate::guard::Verdict;
-use crate::messages;
 use crate::syntax::{Block, GuardCall, Statement};
 use crate::value::{Truth, Value};
 
@@ -134,7 +133,7 @@ impl Context<'_> {
             Value::Nodes(nodes) => nodes.iter().cloned().map(Value::Node).collect(),
             Value::Table(table) => {
                 if let Some(why) = &table.or_more {
-                    let what = messages::number_of_rows().to_owned();
+                    let what = "the number of rows".to_owned();
                     return Err(EvaluateError::Unknown {
                         what,
                         why: why.to_string(),

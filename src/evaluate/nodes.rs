@@ -101,7 +101,7 @@ impl Context<'_> {
             }
             other => Err(EvaluateError::WrongKind {
                 found: other.to_string(),
-                wanted: messages::node_set().into(),
+                wanted: "a set of nodes".into(),
                 at,
             }
             .into()),

@@ -194,7 +194,14 @@ impl Context<'_> {
         if names.iter().any(|it| Column::place(&table.columns, it).is_some()) {
             return None;
         }
-        Some(messages::header_lacks_column(names.first()?).into())
+        Some(
+            format!(
+                "the output has one line, and `{name}` is none of its words, so it may be a message \
+            and no header",
+                name = names.first()?
+            )
+            .into(),
+        )
     }
 
     fn keep_nodes(
@@ -274,7 +281,10 @@ impl Context<'_> {
 /// belongs to an output.
 fn sure_rows(value: Value) -> Value {
     if matches!(&value, Value::Text(text) if text.ends_with('\n') || text.ends_with("\n\r")) {
-        return Value::unknown(messages::empty_last_line());
+        return Value::unknown(
+            "the output ends with an empty line, which may be a record without a value; to drop it, write \
+             `trim | lines`; to keep it, use `split`",
+        );
     }
     let Value::Table(table) = value else {
         return value;

@@ -1,3 +1,4 @@
+use std::fmt::Display;
 use std::sync::Arc;
 
 use super::{Ask, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
@@ -96,14 +97,14 @@ impl Context<'_> {
                 let said = error_summary(&errors, &output);
                 let why = match error {
                     EvaluateError::OutputDiffers { .. } if errors.trim().is_empty() => {
-                        format!("{error}; {}{said}", messages::its_output())
+                        format!("{error}; {}{said}", "its output was")
                     }
                     EvaluateError::OutputDiffers { .. } => {
-                        messages::probe_printed(&abbreviate(&ask.command), &node) + &said
+                        probe_printed(&abbreviate(&ask.command), &node) + &said
                     }
                     _ => format!(
                         "{}{said} ({error})",
-                        messages::probe_printed(&abbreviate(&ask.command), &node)
+                        probe_printed(&abbreviate(&ask.command), &node)
                     ),
                 };
                 EvaluateError::Said { why, at }.into()
@@ -305,7 +306,11 @@ impl Context<'_> {
         // The cause names its node, so a single one needs no introduction.
         let why = match &said[..] {
             [only] => only.clone(),
-            _ => messages::no_usable_answer(&describe_nodes(on), &shorten(&said)),
+            _ => format!(
+                "the query failed on the nodes of {nodes}:\n    {why}",
+                nodes = describe_nodes(on),
+                why = shorten(&said)
+            ),
         };
         Err(EvaluateError::Said { why, at }.into())
     }
@@ -416,7 +421,10 @@ pub fn gather(values: Vec<(NodeName, Value)>) -> Value {
             .and_then(|place| cells.get(place));
         let is_other = own.is_some_and(|it| !it.is_unknown() && it.to_string() != node.as_str());
         let mut all = vec![if is_other {
-            Value::unknown(messages::own_node_column(node))
+            Value::unknown(format!(
+                "the output of {node} has a column `node` of its own; rename it inside the block, with \
+                 `each (row …)`"
+            ))
         } else {
             Value::Node(node.clone())
         }];
@@ -431,7 +439,8 @@ pub fn gather(values: Vec<(NodeName, Value)>) -> Value {
         if *row.columns == model {
             return row.cells.clone();
         }
-        let missing = |column: &Column| Value::unknown(messages::gave_no_cell(&node, &column.name));
+        let missing =
+            |column: &Column| Value::unknown(format!("{node} returned no `{column}`", column = column.name));
         let cells = model.iter().map(|column| match row.get(&column.name) {
             Some(cell) => cell.clone(),
             None => missing(column),
@@ -460,7 +469,14 @@ pub fn gather(values: Vec<(NodeName, Value)>) -> Value {
 /// The first reasons of many: after two the rest say the same as a rule.
 fn shorten(said: &[String]) -> String {
     match said {
-        [first, second, rest @ ..] if !rest.is_empty() => messages::more_failures(first, second, &rest.len()),
+        [first, second, rest @ ..] if !rest.is_empty() => format!(
+            "{first}\n    {second}\n    the query also failed on {count} of the other nodes",
+            count = rest.len()
+        ),
         few => few.join("\n    "),
     }
+}
+
+fn probe_printed(command: &dyn Display, node: &dyn Display) -> String {
+    format!("`{command}` on {node} printed")
 }

@@ -1,3 +1,5 @@
+use std::fmt::Display;
+
 use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::NodeSet;
@@ -61,7 +63,7 @@ impl Context<'_> {
                 template.parts.len() > 1 && !template.with_placeholder("x").contains(char::is_whitespace);
             let needs_words = is_in_word || template.has_dot_after(index);
             if needs_words && matches!(value, Value::Row(_) | Value::Table(_)) {
-                return Ok(Value::unknown(crate::messages::not_words(&variable.full_name())));
+                return Ok(Value::unknown(not_words(&variable.full_name())));
             }
             if let Value::Secret(_) = &value {
                 has_secret = true;
@@ -87,8 +89,10 @@ impl Context<'_> {
     ) -> Result<Value, Stop> {
         let value = self.variable(frame, variable, at)?;
         if matches!(value, Value::List(_)) && template.follows_colon(at) && template.is_json_value(at) {
-            return Ok(Value::unknown(crate::messages::list_without_brackets(
-                &variable.full_name(),
+            return Ok(Value::unknown(format!(
+                "`${name}` is a list, and would lose its brackets in this JSON; name its items with `join \
+                 \", \"`, and write the brackets",
+                name = variable.full_name()
             )));
         }
         let truth = match &value {
@@ -170,7 +174,7 @@ impl Context<'_> {
                 None => command_words(&value),
             };
             if matches!(value, Value::Row(_) | Value::Table(_)) {
-                return Err(refuse(crate::messages::not_words(name)));
+                return Err(refuse(not_words(name)));
             }
             if words.contains([char::REPLACEMENT_CHARACTER, '\0']) && !self.program.origin(at).is_standard() {
                 return Err(refuse(crate::messages::not_unicode(name)));
@@ -257,4 +261,8 @@ impl Context<'_> {
 /// A value as words of a command, quoted; a list is several words.
 pub fn command_words(value: &Value) -> String {
     value.command_words()
+}
+
+fn not_words(name: &dyn Display) -> String {
+    format!("`${name}` is a row or a table, and no text; name one of its fields inside the braces")
 }

@@ -1,6 +1,6 @@
+use std::fmt::Display;
 use std::sync::Arc;
 
-use crate::messages;
 use miette::{Diagnostic, NamedSource, SourceSpan};
 use thiserror::Error;
 
@@ -11,7 +11,7 @@ use thiserror::Error;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum InventoryError {
     /// A folded set of nodes is not well formed.
-    #[error("{}", messages::not_node_set(text, why))]
+    #[error("{}", not_node_set(text, why))]
     #[diagnostic(code(inventory::node_set), help("write a set such as node[01-16,20]"))]
     NodeSet {
         /// As written.
@@ -25,7 +25,7 @@ pub enum InventoryError {
     },
 
     /// A set in an inventory file is not well formed.
-    #[error("{}", messages::not_node_set(text, why))]
+    #[error("{}", not_node_set(text, why))]
     #[diagnostic(code(inventory::node_set), help("write a set such as node[01-16,20]"))]
     WrittenSet {
         /// As written.
@@ -293,4 +293,8 @@ impl InventoryError {
             other => other.to_string(),
         }
     }
+}
+
+fn not_node_set(text: &dyn Display, why: &dyn Display) -> String {
+    format!("`{text}` is not a set of nodes: {why}")
 }

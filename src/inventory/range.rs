@@ -1,4 +1,3 @@
-use crate::messages;
 use std::fmt::Write;
 use std::ops::Range;
 
@@ -54,7 +53,7 @@ pub(super) fn read_stretches(text: &str, base: usize) -> Result<Vec<Stretch>, Ra
 
 fn read_stretch(text: &str) -> Result<Stretch, String> {
     if text.is_empty() {
-        return Err(messages::missing_numbers().to_owned());
+        return Err("a number is missing between the brackets".to_owned());
     }
     let (range, step) = match text.split_once('/') {
         Some((range, step)) => (range, read_number(step)?),
@@ -62,7 +61,7 @@ fn read_stretch(text: &str) -> Result<Stretch, String> {
     };
     let Some((first_text, last_text)) = range.split_once('-') else {
         if step != 1 || text.contains('/') {
-            return Err(messages::step_without_end(&text));
+            return Err(format!("`{text}` has a step but no end; write first-last/step"));
         }
         let number = read_number(range)?;
         return Ok(Stretch {
@@ -74,10 +73,12 @@ fn read_stretch(text: &str) -> Result<Stretch, String> {
     };
     let (first, last) = (read_number(first_text)?, read_number(last_text)?);
     if step == 0 {
-        return Err(messages::step_of_zero(&text));
+        return Err(format!("`{text}` has a step of 0"));
     }
     if first > last {
-        return Err(messages::backward_range(&range, &last_text, &first_text));
+        return Err(format!(
+            "`{range}` runs backwards; write {last_text}-{first_text}"
+        ));
     }
     let width = padding(first_text);
     let fits = if width > 0 {
@@ -87,7 +88,9 @@ fn read_stretch(text: &str) -> Result<Stretch, String> {
         padding(last_text) == 0
     };
     if !fits {
-        return Err(messages::uneven_padding(&range));
+        return Err(format!(
+            "`{range}` has uneven zero padding; use the same number of digits at both ends"
+        ));
     }
     Ok(Stretch {
         first,
@@ -99,13 +102,13 @@ fn read_stretch(text: &str) -> Result<Stretch, String> {
 
 fn read_number(text: &str) -> Result<u64, String> {
     if text.is_empty() {
-        return Err(messages::missing_range_end().to_owned());
+        return Err("a number is missing in the range".to_owned());
     }
     if !text.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Err(messages::not_a_range(&text));
+        return Err(format!("`{text}` is not a number; a range looks like 01-16"));
     }
     if text.len() > DIGITS {
-        return Err(messages::too_many_digits(&text, &DIGITS));
+        return Err(format!("`{text}` has more than {most} digits", most = DIGITS));
     }
     text.parse().map_err(|_| format!("`{text}` is not a number"))
 }

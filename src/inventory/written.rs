@@ -5,6 +5,8 @@ use super::wildcard::matches_pattern;
 use super::{Inventory, InventoryError, NodeName, NodeSet};
 use crate::messages;
 
+const UNOPENED_BRACKET: &str = "`]` has no matching `[`";
+
 /// Most names that one written set may stand for.
 const MOST_NODES: u64 = 1_000_000;
 
@@ -296,11 +298,11 @@ impl<'a> Reader<'a> {
             let next = self.text[self.at..].chars().next();
             let length = next.map_or(0, char::len_utf8);
             let why = match next {
-                Some(']') => messages::unopened_bracket().to_owned(),
+                Some(']') => UNOPENED_BRACKET.to_owned(),
                 Some(letter) if !",!&^@".contains(letter) => messages::not_in_names(&letter),
-                _ if is_group => messages::missing_group_name().to_owned(),
-                Some(operator) => messages::missing_name(&operator),
-                None => messages::missing_last_name().to_owned(),
+                _ if is_group => "a group's name is missing after `@`".to_owned(),
+                Some(operator) => format!("a name is missing before `{operator}`"),
+                None => "a name is missing at the end".to_owned(),
             };
             return self.error(why, self.at, self.at + length);
         }
@@ -309,8 +311,8 @@ impl<'a> Reader<'a> {
             && !",:!&^".contains(letter)
         {
             let why = match letter {
-                ']' => messages::unopened_bracket().to_owned(),
-                '@' => messages::joined_group().to_owned(),
+                ']' => UNOPENED_BRACKET.to_owned(),
+                '@' => "`@` starts a group name; put `,` before the `@`".to_owned(),
                 _ => messages::not_in_names(&letter),
             };
             return self.error(why, self.at, self.at + letter.len_utf8());
@@ -352,7 +354,7 @@ impl<'a> Reader<'a> {
                     .cloned(),
             );
             if found.len() == before {
-                return self.error(messages::no_node_fits(&name), start, self.at);
+                return self.error(format!("no node matches `{name}`"), start, self.at);
             }
         }
         Ok(found.into_iter().collect())
@@ -362,7 +364,7 @@ impl<'a> Reader<'a> {
     fn read_parts(&mut self) -> Result<Vec<Part<'a>>, RangeError> {
         let mut parts = Vec::new();
         if self.text[self.at..].starts_with('-') {
-            let why = messages::dash_before_name();
+            let why = "`-` cannot begin a name; to subtract nodes, write `!`, as in `web!web1`";
             return self.error(why, self.at, self.at + 1);
         }
         loop {
@@ -382,7 +384,7 @@ impl<'a> Reader<'a> {
                 }
                 Some(end) => {
                     let at = open + 1 + end;
-                    return self.error(messages::nested_bracket(), at, at + 1);
+                    return self.error("brackets cannot be nested", at, at + 1);
                 }
                 None => return self.error(messages::unclosed_bracket(), open, open + 1),
             }
@@ -405,11 +407,11 @@ impl<'a> Reader<'a> {
             }
         }
         if count > self.left {
-            let why = messages::too_many_nodes(&MOST_NODES);
+            let why = format!("it has more than {most} nodes", most = MOST_NODES);
             return self.error(why, start, self.at);
         }
         if letters > MOST_LETTERS + DIGITS {
-            let why = messages::too_long_name(&MOST_LETTERS);
+            let why = format!("a name has more than {most} characters", most = MOST_LETTERS);
             return self.error(why, start, self.at);
         }
         self.left -= count;

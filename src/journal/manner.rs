@@ -123,7 +123,7 @@ impl CaughtBy {
             }
             CaughtBy::Statement(words) => match words.strip_prefix(RETRY) {
                 Some(attempt) => format!("attempt {attempt} failed"),
-                None => crate::messages::caught_by(words),
+                None => format!("`{words}` caught a failure"),
             },
         }
     }

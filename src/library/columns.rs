@@ -11,8 +11,9 @@ use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
 use crate::lazy_regex::LazyRegex;
-use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
+
+const MARK_WITHOUT_COLUMN: &str = "needs `mark` and `as` to be given together, as in mark=M as=master";
 
 const NAME: &str = "columns";
 
@@ -23,7 +24,7 @@ pub(super) static COLUMNS: Filter = Filter {
     // Which columns there are shows when it runs; a fact declares those it wants.
     gives: |given, arguments| match given {
         Type::String if arguments.named("mark").is_some() != arguments.named("as").is_some() => {
-            Err(messages::mark_without_column().to_owned())
+            Err(MARK_WITHOUT_COLUMN.to_owned())
         }
         Type::String => Ok(Type::Any),
         other => refuse_type("text", other),
@@ -108,7 +109,7 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     if mark.is_some() != mark_name.is_some() {
         return Err(FilterError::BadArgument {
             filter: NAME,
-            why: messages::mark_without_column().to_owned(),
+            why: MARK_WITHOUT_COLUMN.to_owned(),
         });
     }
     let is_blank = |line: &&str| line.trim().is_empty();
@@ -195,7 +196,14 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
             || (rows.is_empty() && or_more.is_none() && is_title(headers, line))
             || (is_stray && cells.first().is_some_and(Value::is_unknown))
         {
-            or_more.get_or_insert_with(|| messages::perhaps_footer(&show_line(line.trim())).into());
+            or_more.get_or_insert_with(|| {
+                format!(
+                    "`{line}` does not fit the header, and may be a footer or \
+                a message; to drop it, write `| known`",
+                    line = show_line(line.trim())
+                )
+                .into()
+            });
             continue;
         }
         is_apart = false;
@@ -206,7 +214,12 @@ fn read_columns(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     }
     // psql prints a blank line for a row that has only a NULL.
     if stated > rows.len() && layout.width == 1 {
-        or_more.get_or_insert_with(|| messages::fewer_rows(&stated).into());
+        or_more.get_or_insert_with(|| {
+            format!(
+                "the table says that it has {stated} rows, but some are blank; to drop those, write `| known`"
+            )
+            .into()
+        });
     }
     let begins_with_message = !rows.is_empty()
         && names
@@ -279,15 +292,28 @@ impl Layout<'_> {
         })
         .unwrap_or_else(|| {
             let hint = match self.wide {
-                None if words.len() > self.width => messages::several_words_in_cell(),
-                None if self.is_last_there(line, words.len()) => messages::several_words_in_header(),
+                None if words.len() > self.width => {
+                    "; if the cells of a column contain spaces, name that \
+                    column with wide=HEADER"
+                }
+                None if self.is_last_there(line, words.len()) => {
+                    "; if a header contains spaces, read the lines with `match`"
+                }
                 _ => "",
             };
             let row = show_line(line.trim());
             let why = if words.len() == self.width || (self.wide.is_some() && words.len() > self.width) {
-                messages::shifted_row(&row)
+                format!(
+                    "the words of the row `{row}` do not stand under their headers; name a sign before \
+                    the row with `mark=`, or read the lines with `match`"
+                )
             } else {
-                messages::uneven_row(&row, &words.len(), &self.width)
+                format!(
+                    "the row `{row}` has the wrong number of cells: {cells} instead of \
+                    {headers}",
+                    cells = words.len(),
+                    headers = self.width
+                )
             };
             vec![Value::unknown(why + hint); self.width]
         });
@@ -411,7 +437,9 @@ impl Layout<'_> {
     fn read_plain(&self, words: &[&str]) -> Option<Vec<Value>> {
         let mut cells: Vec<Value> = words.iter().map(|word| Value::text(*word)).collect();
         if words.len() + 1 == self.width && self.width > 1 {
-            cells.push(Value::unknown(messages::empty_last_cell()));
+            cells.push(Value::unknown(
+                "the output of a command has a row whose last column is empty",
+            ));
         }
         (cells.len() == self.width).then_some(cells)
     }

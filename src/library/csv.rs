@@ -8,8 +8,10 @@ use super::table_lines::is_row_count;
 use super::{
     Apply, Filter, FilterArguments, FilterError, FilterParameter, ParameterKind, as_text, refuse, refuse_type,
 };
-use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
+
+const BAD_CSV_SEPARATOR: &str =
+    "takes one punctuation mark, space or tab as its separator, such as separator=\";\"";
 
 const NAME: &str = "csv";
 
@@ -24,7 +26,7 @@ pub(super) static CSV: Filter = Filter {
     }],
     // Which columns there are shows when it runs; a fact declares those it wants.
     gives: |given, arguments| match given {
-        Type::String if read_separator(arguments).is_none() => Err(messages::bad_csv_separator().to_owned()),
+        Type::String if read_separator(arguments).is_none() => Err(BAD_CSV_SEPARATOR.to_owned()),
         Type::String => Ok(Type::Any),
         other => refuse_type("text", other),
     },
@@ -59,11 +61,12 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
         filter: NAME,
         why: why.to_owned(),
     };
-    let separator = read_separator(arguments).ok_or_else(|| fail(messages::bad_csv_separator()))?;
+    let separator = read_separator(arguments).ok_or_else(|| fail(BAD_CSV_SEPARATOR))?;
     let text = text.trim_start_matches('\u{feff}');
     let records = match text.trim_ascii() {
         "" => Vec::new(),
-        _ => read_records(text, separator).ok_or_else(|| fail(messages::unclosed_quote()))?,
+        _ => read_records(text, separator)
+            .ok_or_else(|| fail("found an opening quote with no closing quote"))?,
     };
     let mut headers: Vec<&str> = records.iter().take(1).flatten().map(str::trim_ascii).collect();
     let width = headers.len();
@@ -93,7 +96,12 @@ fn read_csv(value: Value, arguments: &FilterArguments) -> Result<Value, FilterEr
         columns: columns.clone(),
         cells: match record.len() {
             count if count == width => record.iter().take(columns.len()).map(read_cell).collect(),
-            count => vec![Value::unknown(messages::uneven_csv_row(&number, &count, &width)); columns.len()],
+            count => vec![
+                Value::unknown(format!(
+                    "row {number} of the CSV has the wrong number of cells: {count} instead of {width}"
+                ));
+                columns.len()
+            ],
         },
     };
     let has_footer = records.len() > 1

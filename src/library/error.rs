@@ -1,4 +1,5 @@
-use crate::messages;
+use std::fmt::Display;
+
 use miette::Diagnostic;
 use thiserror::Error;
 
@@ -6,7 +7,7 @@ use thiserror::Error;
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
 pub enum FilterError {
     /// The input is of a type that the filter does not take.
-    #[error("{}", messages::takes_other(filter, takes, found))]
+    #[error("`{filter}` takes {takes}, but got {found}")]
     #[diagnostic(code(library::takes_other))]
     TakesOther {
         /// The filter.
@@ -18,7 +19,7 @@ pub enum FilterError {
     },
 
     /// What was searched for is not there.
-    #[error("{}", messages::finds(filter, what))]
+    #[error("{}", finds(filter, what))]
     #[diagnostic(
         code(library::nothing_found),
         help("{shown}; add `or none` if an empty result is acceptable")
@@ -33,7 +34,8 @@ pub enum FilterError {
     },
 
     /// `or none` was said, and the text is not blank: it may be one that nobody here can read.
-    #[error("{}", messages::not_blank(&messages::finds(filter, what), shown))]
+    #[error("{found}. The input begins with `{shown}`; `or none` applies only when the input \
+        is empty", found = finds(filter, what))]
     #[diagnostic(code(library::not_blank), help("{instead}"))]
     NotBlank {
         /// The filter.
@@ -47,7 +49,7 @@ pub enum FilterError {
     },
 
     /// Exactly one was wanted.
-    #[error("{}", messages::takes_exactly_one(&count_of(*.count)))]
+    #[error("the lookup needs exactly one result, but there {found}", found = count_of(*.count))]
     #[diagnostic(code(library::not_one), help("{shown}"))]
     NotOne {
         /// How many there are.
@@ -57,7 +59,7 @@ pub enum FilterError {
     },
 
     /// One of none was wanted.
-    #[error("{}", messages::nothing_to_choose(filter))]
+    #[error("`{filter}` got no rows or values")]
     #[diagnostic(code(library::empty), help("its input has no rows"))]
     Empty {
         /// The filter.
@@ -65,7 +67,7 @@ pub enum FilterError {
     },
 
     /// Values that ought to be the same are not.
-    #[error("{}", messages::not_the_same(who))]
+    #[error("the values differ: {who}")]
     #[diagnostic(code(library::differ))]
     Differ {
         /// Each value and who has it.
@@ -73,7 +75,7 @@ pub enum FilterError {
     },
 
     /// A column that is not there.
-    #[error("{}", messages::finds_no_column(filter, column))]
+    #[error("`{filter}` finds no column `{column}`")]
     #[diagnostic(code(library::no_column), help("{help}"))]
     NoColumn {
         /// The filter.
@@ -95,12 +97,12 @@ pub enum FilterError {
     },
 
     /// A sum that no number can hold.
-    #[error("{}", messages::too_great_sum())]
+    #[error("the sum is too large")]
     #[diagnostic(code(library::too_great))]
     TooGreat,
 
     /// Text that is not JSON.
-    #[error("{}", messages::not_json(why))]
+    #[error("this is not JSON: {why}")]
     #[diagnostic(code(library::not_json), help("{shown}"))]
     NotJson {
         /// What the reader says.
@@ -149,7 +151,9 @@ pub(super) fn is_message(text: &str) -> bool {
 
 /// How to search among the lines that are about something, where others stand beside them.
 pub(super) fn keep_lines_first(filter: &str) -> String {
-    messages::keep_lines_first(&filter)
+    format!(
+        "to ignore lines that do not fit, filter them out first: `lines | where it matches /…/ | join \"\\n\" | {filter} … or none`"
+    )
 }
 
 /// Most lines, rows or values that an error shows.
@@ -189,4 +193,8 @@ pub(crate) fn show_line(line: &str) -> String {
         return shown + "...";
     }
     shown
+}
+
+fn finds(filter: &dyn Display, what: &dyn Display) -> String {
+    format!("the `{filter}` parser found {what}")
 }

@@ -12,6 +12,14 @@ use crate::inventory::NodeSet;
 use crate::messages;
 use crate::value::{Reading, Row, Table, Type, Unordered, Value, sort_readings, two_readings};
 
+const UNNAMED_SORT_COLUMN: &str = "needs a column: write `sort by COLUMN`";
+
+const UNNAMED_COLUMN: &str = "needs a column: write the column name after it";
+
+const LIST_OR_COLUMN: &str = "a list, or a table and a column name";
+
+const LIST_OR_NODES: &str = "a list or nodes";
+
 /// The same type for a table or a list.
 fn keep_type(given: &Type, _: &FilterArguments) -> Result<Type, String> {
     match given {
@@ -48,7 +56,7 @@ pub(super) static SORT: Filter = Filter {
         positional: false,
     }],
     gives: |given, arguments| match given {
-        Type::Table(_) if arguments.keys.is_empty() => Err(messages::unnamed_sort_column().to_owned()),
+        Type::Table(_) if arguments.keys.is_empty() => Err(UNNAMED_SORT_COLUMN.to_owned()),
         Type::Table(columns) => {
             for (name, _) in &arguments.keys {
                 column_type(columns, name)?;
@@ -92,7 +100,7 @@ fn sort(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError>
             if places.is_empty() {
                 return Err(FilterError::BadArgument {
                     filter: "sort",
-                    why: messages::unnamed_sort_column().to_owned(),
+                    why: UNNAMED_SORT_COLUMN.to_owned(),
                 });
             }
             let downs: Vec<bool> = arguments.keys.iter().map(|(_, down)| *down).collect();
@@ -175,7 +183,7 @@ pub(super) fn refuse_order(filter: &'static str, why: Unordered) -> Result<Value
         Unordered::Unknown(why) => Ok(Value::unknown(why)),
         Unordered::Types(found) => Err(FilterError::TakesOther {
             filter,
-            takes: messages::ordered_values(),
+            takes: "comparable values of one type",
             found,
         }),
     }
@@ -458,7 +466,7 @@ pub(super) static JOIN: Filter = Filter {
     }],
     gives: |given, _| match given {
         Type::List(_) | Type::Nodes => Ok(Type::String),
-        other => refuse_type(messages::list_or_nodes(), other),
+        other => refuse_type(LIST_OR_NODES, other),
     },
     examples: &[("[a b] | join", "a b"), (r#"[1 2] | join ", ""#, "1, 2")],
     apply: Apply::Pure(|value, arguments| {
@@ -470,12 +478,15 @@ pub(super) static JOIN: Filter = Filter {
             Value::List(values) => match unsure_of(values.iter()) {
                 Some(unknown) => return Ok(unknown),
                 None if values.iter().any(|it| has_own_parts(it, separator)) => {
-                    return Ok(Value::unknown(messages::joins_parts()));
+                    return Ok(Value::unknown(
+                        "an item is itself a list or a row, so `join` would leave spaces in it; join each \
+                         first, as in `each (it | join \",\")`, or `get` one field",
+                    ));
                 }
                 None => values.iter().map(Value::to_string).collect(),
             },
             Value::Nodes(nodes) => nodes.iter().map(ToString::to_string).collect(),
-            other => return refuse("join", messages::list_or_nodes(), other),
+            other => return refuse("join", LIST_OR_NODES, other),
         };
         Ok(Value::text(texts.join(separator)))
     }),
@@ -518,13 +529,13 @@ fn list_or_column(
             let Some(name) = named else {
                 return Err(FilterError::BadArgument {
                     filter,
-                    why: messages::unnamed_column().to_owned(),
+                    why: UNNAMED_COLUMN.to_owned(),
                 });
             };
             let place = column_place(filter, &table.columns, name)?;
             Ok(Ok((column_cells(&table, place), table.or_more.clone())))
         }
-        other => refuse(filter, messages::list_or_column(), other).map(Err),
+        other => refuse(filter, LIST_OR_COLUMN, other).map(Err),
     }
 }
 
@@ -553,10 +564,10 @@ pub(super) fn item_type(given: &Type, arguments: &FilterArguments) -> Result<Typ
             Some(name) => column_type(columns, name),
             None if arguments.positional.is_empty() => match sole_column(columns) {
                 Some(column) => Ok(column.kind.clone()),
-                None => Err(messages::unnamed_column().to_owned()),
+                None => Err(UNNAMED_COLUMN.to_owned()),
             },
             None => Ok(Type::Any),
         },
-        other => refuse_type(messages::list_or_column(), other),
+        other => refuse_type(LIST_OR_COLUMN, other),
     }
 }

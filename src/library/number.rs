@@ -101,7 +101,7 @@ fn add(one: &Value, two: &Value) -> Result<Value, FilterError> {
         _ => {
             return Err(FilterError::TakesOther {
                 filter: "sum",
-                takes: messages::numbers_of_one_kind(),
+                takes: "numbers, durations, sizes or percentages, all of one type",
                 found: two.kind().to_string(),
             });
         }

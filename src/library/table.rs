@@ -8,6 +8,8 @@ use crate::messages;
 use crate::syntax::ABSENT;
 use crate::value::{Column, Row, Table, Type, Value, is_ambiguous};
 
+const TABLE_OR_ROW: &str = "a table or a row";
+
 pub(super) static WHERE: Filter = Filter {
     name: "where",
     says: "Keeps the rows that meet a condition; if the condition could not be evaluated for some rows, the result is marked as possibly incomplete (`or more`).",
@@ -72,7 +74,7 @@ pub(super) static GET: Filter = Filter {
             Some(name) => column_type(columns, name),
             None => Ok(Type::Any),
         },
-        other => refuse_type(messages::table_or_row(), other),
+        other => refuse_type(TABLE_OR_ROW, other),
     },
     examples: &[
         (r#""ID HOST\n1 n1\n2 n2" | columns | get host"#, "n1 n2"),
@@ -102,7 +104,7 @@ fn get_column(value: Value, arguments: &FilterArguments) -> Result<Value, Filter
             let place = column_place("get", &row.columns, name)?;
             Ok(cell_at(&row, place))
         }
-        other => refuse("get", messages::table_or_row(), other),
+        other => refuse("get", TABLE_OR_ROW, other),
     }
 }
 
@@ -128,7 +130,9 @@ fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError
         .split_once('.')
         .and_then(|(outer, _)| Column::place(columns, outer));
     if outer.is_some() && Column::place(columns, name).is_none() {
-        return Ok(Value::unknown(messages::nested_key(&name)));
+        return Ok(Value::unknown(format!(
+            "`{name}` is not one key; write a `get` for each level"
+        )));
     }
     match value {
         Value::Table(table) => Ok(match &table.or_more {
@@ -136,7 +140,7 @@ fn get_or(value: Value, name: &str, absent: &Value) -> Result<Value, FilterError
             None => Value::list(table.rows.iter().map(cell_of).collect()),
         }),
         Value::Row(row) => Ok(cell_of(&row)),
-        other => refuse("get", messages::table_or_row(), other),
+        other => refuse("get", TABLE_OR_ROW, other),
     }
 }
 

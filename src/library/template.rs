@@ -2,6 +2,7 @@
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::HashMap;
+use std::fmt::Display;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -163,14 +164,17 @@ fn find_matches(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                 {
                     read_match(&template, &found, line)
                 }
-                _ => unknown_row(&template, messages::unexpected_line(&show_line(line))),
+                _ => unknown_row(&template, unexpected_line(&show_line(line))),
             })
             .collect()
     } else {
         search(&template, regex, written, &text)
     };
     if rows.is_empty() {
-        let what = messages::nothing_like(&show_line(written));
+        let what = format!(
+            "no text that fits the pattern `{template}`",
+            template = show_line(written)
+        );
         accept_none(NAME, what, &text, arguments.or_none, || keep_lines_first(NAME))?;
     }
     Ok(Value::Table(Arc::new(Table {
@@ -219,12 +223,16 @@ fn search(template: &Template, regex: &Regex, written: &str, text: &str) -> Vec<
     }
     if numbered.len() < matches {
         for (index, matched) in numbered {
-            rows[index] = unknown_row(template, messages::inside_word(&show_line(matched)));
+            rows[index] = unknown_row(template, inside_word(&show_line(matched)));
         }
     }
     if has_whole_key {
         for (index, matched) in dotted {
-            let why = messages::end_of_key(&show_line(matched));
+            let why = format!(
+                "`{text}` ends a longer key, and the text also has this key by itself; choose the lines \
+                 first, with `| lines | where it matches /^…/`",
+                text = show_line(matched)
+            );
             rows[index] = unknown_row(template, messages::ambiguous(&why));
         }
     }
@@ -259,7 +267,7 @@ fn missed_rows(template: &Template, regex: &Regex, gap: &str, follows_match: boo
             }
         }
         if respelled != given && regex.is_match(&respelled) {
-            rows.push(unknown_row(template, messages::unexpected_line(&show_line(line))));
+            rows.push(unknown_row(template, unexpected_line(&show_line(line))));
         }
     }
     rows
@@ -270,7 +278,7 @@ fn is_strict(arguments: &FilterArguments) -> Result<bool, String> {
     match arguments.named("strict").map(Value::to_string).as_deref() {
         None | Some("no") => Ok(false),
         Some("yes") => Ok(true),
-        Some(_) => Err(messages::strict_is_yes_or_no().to_owned()),
+        Some(_) => Err("takes strict=yes or strict=no".to_owned()),
     }
 }
 
@@ -285,10 +293,7 @@ fn unknown_row(template: &Template, why: String) -> Row {
 fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
     let last = template.columns.len();
     if is_in_word(template, found, text) {
-        return unknown_row(
-            template,
-            messages::inside_word(&show_line(found.get_match().as_str())),
-        );
+        return unknown_row(template, inside_word(&show_line(found.get_match().as_str())));
     }
     let overrun = template.text_fields.iter().find_map(|field| {
         let cell = found.get(field.group)?;
@@ -304,7 +309,9 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             if field.is_empty_at_end(&text[cell.start()..]) {
                 return Value::text("");
             }
-            let why = messages::overrun_column(&show_line(cell.as_str()));
+            let why = format!("the field `{text}` does not end where its column does; name every column of \
+                the line, or use `csv`, `pairs` or `json` if one may \
+                be empty", text = show_line(cell.as_str()));
             return Value::unknown(messages::ambiguous(&why));
         }
         let (before, after) = (&text[..part.start()], &text[part.end()..]);
@@ -312,10 +319,11 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
         if text[part.end()..all.end].trim().is_empty()
             && is_next_key(&before[all.start..], &text[part.start()..])
         {
-            return Value::unknown(messages::next_key(&column.name));
+            return Value::unknown(format!("`{name}` has no value on its line, and the next line begins with \
+                another key; read such lines with `pairs \":\"`", name = column.name));
         }
         if !template.has_line_break && !before[all.start..].trim().is_empty() && begins_next_record(before) {
-            return Value::unknown(messages::ambiguous(&messages::next_record(&column.name)));
+            return Value::unknown(messages::ambiguous(&format!("`{name}` has no value on its line; read each line alone with `strict=yes`, or write `\\n` for the line break", name = column.name)));
         }
         let is_number = !matches!(column.kind, Type::Bool | Type::Choice(_));
         let [at_start, at_end] = template.separators;
@@ -363,7 +371,9 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             && template.has_word_after_start
             && goes_on_before_sign(before, part.as_str());
         if column.kind == Type::String && (is_first_item || is_last_item) {
-            let why = messages::first_of_list(&show_line(part.as_str()));
+            let why = format!("a comma, a semicolon or a bracket joins more to `{text}`; for all of it, \
+                give the field the type `string`, go on to the text that follows it, and add \
+                `strict=yes`", text = show_line(part.as_str()));
             return Value::unknown(messages::ambiguous(&why));
         }
         let is_cut = is_path_cut
@@ -378,12 +388,12 @@ fn read_match(template: &Template, found: &Captures<'_>, text: &str) -> Row {
             || (all.start == part.start() && ends_spaced_number(before, part.as_str(), after));
         // `known` must not drop the largest number.
         if is_in_group && matches!(column.kind, Type::Int | Type::Number) {
-            let why = messages::part_of_longer(&show_line(part.as_str()));
+            let why = part_of_longer(&show_line(part.as_str()));
             return Value::unknown(messages::ambiguous(&why));
         }
         if is_cut {
             let shown = show_line(part.as_str());
-            return Value::unknown(messages::part_of_longer(&shown));
+            return Value::unknown(part_of_longer(&shown));
         }
         value.unwrap_or_else(|error| Value::unknown(format!("in column `{}`, {error}", column.name)))
     });
@@ -447,10 +457,16 @@ fn compile_template(written: &str) -> Result<Template, String> {
             Part::Text(text) => push_text(&mut pattern, text),
             Part::Field(field) => {
                 if columns.iter().any(|column| column.name == field.name) {
-                    return Err(messages::repeated_field(&field.name));
+                    return Err(format!(
+                        "has two fields called `{field}` in its template",
+                        field = field.name
+                    ));
                 }
                 if matches!(parts.get(index + 1), Some(Part::Field(_))) {
-                    return Err(messages::joined_fields(&field.name));
+                    return Err(format!(
+                        "needs some literal text between the field `{field}` and the next field",
+                        field = field.name
+                    ));
                 }
                 let is_last = index + 1 == parts.len();
                 // A line with a fraction in place of a whole number gives an unknown cell, and is not skipped.
@@ -485,7 +501,7 @@ fn compile_template(written: &str) -> Result<Template, String> {
         }
     }
     if columns.is_empty() {
-        return Err(messages::no_fields().to_owned());
+        return Err("needs a field in its template, such as {up: int}".to_owned());
     }
     let is_number = |part: Option<&Part<'_>>| match part {
         Some(Part::Field(field)) => !matches!(
@@ -533,10 +549,10 @@ fn split_template(written: &str) -> Result<Vec<Part<'_>>, String> {
             parts.push(Part::Text(before));
         }
         let Some(inner) = brace.strip_prefix('{') else {
-            return Err(messages::unopened_brace().to_owned());
+            return Err("has a `}` without `{` in its template; write }} for a brace".to_owned());
         };
         let Some((field, after)) = inner.split_once('}') else {
-            return Err(messages::unclosed_brace().to_owned());
+            return Err("has a `{` without `}` in its template; write {{ for a brace".to_owned());
         };
         parts.push(Part::Field(read_field(field)?));
         rest = after;
@@ -554,7 +570,7 @@ fn read_field(written: &str) -> Result<Field, String> {
     };
     let is_name = |letter: char| letter.is_ascii_alphanumeric() || "-_%".contains(letter);
     if name.is_empty() || !name.chars().all(is_name) {
-        return Err(messages::unnamed_field(&format!("`{{{written}}}`")));
+        return Err(format!("has an invalid name in the field `{{{written}}}`"));
     }
     let kind = kind.map(read_kind).transpose()?;
     Ok(Field {
@@ -567,7 +583,7 @@ fn read_kind(written: &str) -> Result<Type, String> {
     if let Some(words) = written.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
         let words: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
         if words.is_empty() {
-            return Err(messages::empty_choice().to_owned());
+            return Err("has an empty list of choices in its template".to_owned());
         }
         return Ok(Type::Choice(words));
     }
@@ -579,7 +595,22 @@ fn read_kind(written: &str) -> Result<Type, String> {
         // A node is looked up when the fact gives its table, which declares the column.
         None => format!("there are {}", KINDS.map(|(name, _)| name).join(", ")),
     };
-    Err(messages::no_such_field_type(&written, &help))
+    Err(format!("has no field type `{written}`; {help}"))
+}
+
+fn inside_word(text: &dyn Display) -> String {
+    format!(
+        "`{text}` matches only part of a longer word; `| known` skips such lines, and a field for the rest \
+         of the word accepts them"
+    )
+}
+
+fn part_of_longer(text: &dyn Display) -> String {
+    format!("`{text}` matches only part of a longer word")
+}
+
+fn unexpected_line(line: &dyn Display) -> String {
+    format!("the line `{line}` does not have the expected form")
 }
 
 #[cfg(test)]

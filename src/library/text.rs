@@ -8,6 +8,8 @@ use super::{
 use crate::messages;
 use crate::value::{Column, Row, Table, Type, Value};
 
+const EMPTY_SEPARATOR: &str = "needs a non-empty separator, such as split \",\"";
+
 pub(super) static LINES: Filter = Filter {
     name: "lines",
     says: "Splits a string into a list of lines.",
@@ -41,7 +43,7 @@ pub(super) static SPLIT: Filter = Filter {
         positional: true,
     }],
     gives: |given, arguments| match given {
-        _ if arguments.text(0) == Some("") => Err(messages::empty_separator().to_owned()),
+        _ if arguments.text(0) == Some("") => Err(EMPTY_SEPARATOR.to_owned()),
         Type::String => Ok(Type::List(Box::new(Type::String))),
         other => refuse_type("text", other),
     },
@@ -64,7 +66,7 @@ fn split(value: Value, arguments: &FilterArguments) -> Result<Value, FilterError
     match arguments.text(0).unwrap_or_default() {
         "" => Err(FilterError::BadArgument {
             filter: "split",
-            why: messages::empty_separator().to_owned(),
+            why: EMPTY_SEPARATOR.to_owned(),
         }),
         _ if text.is_empty() => Ok(Value::list(Vec::new())),
         separator => Ok(Value::list(text.split(separator).map(Value::text).collect())),
@@ -165,7 +167,9 @@ fn take_section(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
                     && rest.any(|it| until.is_match(it))
                 {
                     let until = arguments.named_text("until").unwrap_or_default();
-                    return Ok(Value::unknown(messages::blank_before_until(&until)));
+                    return Ok(Value::unknown(format!(
+                        "a blank line comes before /{until}/, so the section has two ends; to end at the blank line, remove `until=`; to read on, first remove the blank lines with `lines | where it matches /\\S/ | join \"\\n\"`"
+                    )));
                 }
                 break;
             }
@@ -176,9 +180,9 @@ fn take_section(value: Value, arguments: &FilterArguments) -> Result<Value, Filt
     match start {
         Some(start) => Ok(Value::text(&text[start..at])),
         None => {
-            let what = messages::no_matching_line(&pattern);
+            let what = format!("no line that matches /{pattern}/");
             accept_none("section", what, &text, arguments.or_none, || {
-                messages::ask_whether_line_matches(&pattern)
+                format!("test for such a line first: `if $text matches /{pattern}/ < … > else < \"\" >`")
             })?;
             Ok(Value::text(""))
         }
@@ -224,7 +228,7 @@ fn cut_pairs(value: Value, arguments: &FilterArguments) -> Result<Value, FilterE
     if separator.is_empty() {
         return Err(FilterError::BadArgument {
             filter: "pairs",
-            why: messages::missing_separator().to_owned(),
+            why: "needs a separator, such as pairs \":\"".to_owned(),
         });
     }
     let columns = Arc::new(pair_columns());
@@ -240,7 +244,10 @@ fn cut_pairs(value: Value, arguments: &FilterArguments) -> Result<Value, FilterE
         })
         .collect();
     if rows.is_empty() {
-        let what = messages::no_line_with(&show_line(separator));
+        let what = format!(
+            "no line that contains `{separator}`",
+            separator = show_line(separator)
+        );
         accept_none("pairs", what, &text, arguments.or_none, || {
             keep_lines_first("pairs")
         })?;

@@ -6,8 +6,9 @@ use regex::Regex;
 use super::error::show_line;
 use super::{Apply, Filter, refuse, refuse_type};
 use crate::lazy_regex::LazyRegex;
-use crate::messages;
 use crate::value::{Type, Value};
+
+const TEXT_OR_NUMBER: &str = "text or a whole number";
 
 pub(super) static TIMESTAMP: Filter = Filter {
     name: "timestamp",
@@ -15,7 +16,7 @@ pub(super) static TIMESTAMP: Filter = Filter {
     parameters: &[],
     gives: |given, _| match given {
         Type::String | Type::Int | Type::Number => Ok(Type::Int),
-        other => refuse_type(messages::text_or_number(), other),
+        other => refuse_type(TEXT_OR_NUMBER, other),
     },
     examples: &[
         (r#""2024-02-29T12:00:00Z" | timestamp"#, "1709208000"),
@@ -26,10 +27,16 @@ pub(super) static TIMESTAMP: Filter = Filter {
         Value::Text(_) | Value::Int(_) | Value::Number(_) => {
             let text = value.to_string();
             let text = text.trim_ascii();
-            let unknown = || Value::unknown(messages::not_timestamp(&show_line(text)));
+            let unknown = || {
+                Value::unknown(format!(
+                    "`{text}` is neither a timestamp with a time zone, such as 2024-05-01T12:00:00Z, nor a \
+                     number of seconds since 1970",
+                    text = show_line(text)
+                ))
+            };
             Ok(read_timestamp(text).map_or_else(unknown, Value::Int))
         }
-        _ => refuse("timestamp", messages::text_or_number(), value),
+        _ => refuse("timestamp", TEXT_OR_NUMBER, value),
     }),
 };
 

@@ -4,8 +4,9 @@ use thiserror::Error;
 use super::holder::HolderKind;
 use super::seat::{Age, IN_ETCD};
 use super::survey::Sighting;
-use crate::messages;
 use crate::value::write_duration;
+
+const WAIT_FOR_HOLDER: &str = "wait for that run to end";
 
 /// Why there is no lock, or no longer.
 #[derive(Debug, Clone, Error, Diagnostic, PartialEq, Eq)]
@@ -27,7 +28,7 @@ pub enum LockError {
     /// Too few of its seats answer.
     #[error(
         "{}{}",
-        messages::lock_not_answered(cluster, &describe_silence(*answered, *seat_count, *needed, seats)),
+        format!("the maintenance lock of {cluster} cannot be taken: {why}", why = describe_silence(*answered, *seat_count, *needed, seats)),
         list_silent(silent)
     )]
     #[diagnostic(code(lock::no_majority), help("{}", advise_silence(seats)))]
@@ -49,14 +50,8 @@ pub enum LockError {
     /// Enough of its seats are nobody else's, and cannot be ours.
     #[error(
         "{}{}",
-        messages::lock_not_taken(
-            cluster,
-            &if *is_taken_over { " over" } else { "" },
-            held,
-            seat_count,
-            seats,
-            needed
-        ),
+        format!("the maintenance lock of {cluster} could not be taken{over}: acquired on {held} of \
+            {seat_count} {seats} (needed: {needed})", over = if *is_taken_over { " over" } else { "" }),
         list_silent(silent)
     )]
     #[diagnostic(code(lock::not_taken), help("{}", advise_not_taken(*is_taken_over)))]
@@ -78,8 +73,15 @@ pub enum LockError {
     },
 
     /// It was held and is not any more.
-    #[error("{}", messages::lock_lost(cluster, why))]
-    #[diagnostic(code(lock::lost), help("{}", messages::find_holder()))]
+    #[error("the maintenance lock of {cluster} was lost, so the run is stopping: {why}")]
+    #[diagnostic(
+        code(lock::lost),
+        help(
+            "{}",
+            "the current step was allowed to finish; find out who holds the lock now before you do \
+             anything else"
+        )
+    )]
     Lost {
         /// The cluster.
         cluster: String,
@@ -111,12 +113,12 @@ fn describe_held(cluster: &str, by: &Sighting, seat_count: usize, seats: &str) -
         None => String::new(),
     };
     let other = match &holder.cluster {
-        Some(name) => messages::other_cluster(&name),
+        Some(name) => format!(", under the cluster name {name} (same nodes)"),
         None => String::new(),
     };
     format!(
-        "{}{other}\n  runbook:  {}\n  run:      {}\n  reason:   {reason}\n  since:    {}\n  lease:    {}, {}\n  held {}{degraded}",
-        messages::locked_by(&cluster, &holder.owner),
+        "{cluster} is locked for maintenance by {}{other}\n  runbook:  {}\n  run:      {}\n  reason:   {reason}\n  since:    {}\n  lease:    {}, {}\n  held {}{degraded}",
+        holder.owner,
         holder.runbook,
         holder.run,
         holder.since,
@@ -136,7 +138,7 @@ fn describe_seats(count: usize, seat_count: usize, seats: &str) -> String {
 fn describe_silence(answered: usize, seat_count: usize, needed: usize, seats: &str) -> String {
     match seats {
         IN_ETCD => "etcd does not answer".to_owned(),
-        _ => messages::too_few_answered(&answered, &seat_count, &seats, &needed),
+        _ => format!("{answered} of {seat_count} {seats} answered (needed: {needed})"),
     }
 }
 
@@ -146,22 +148,34 @@ fn advise_silence(seats: &str) -> String {
             "if etcd cannot be restored, check that nobody else is working on the cluster, then pass `--degraded-lock \"why\"` to continue without a lock"
                 .to_owned()
         }
-        _ => messages::if_no_majority(&"--degraded-lock \"why\"")
+        _ => format!("if a majority cannot be restored, `{option}` takes the lock on the nodes that answer; \
+            first check that nobody else is working on the cluster, because someone else could take the \
+            lock on the remaining nodes at the same time", option = "--degraded-lock \"why\"")
     }
 }
 
 fn advise_not_taken(is_taken_over: bool) -> String {
     match is_taken_over {
-        true => messages::part_was_released().to_owned(),
-        false => messages::fix_seats(&"--degraded-lock \"why\""),
+        true => "the partly acquired lock has been released; a lock file can be replaced only by its owner \
+            or by root"
+            .to_owned(),
+        false => format!(
+            "fix the nodes listed above; if this runbook is meant to fix them, check that \
+            nobody else is working on the cluster, then pass `{option}` to lock only the nodes that can \
+            hold the lock",
+            option = "--degraded-lock \"why\""
+        ),
     }
 }
 
 fn describe_age(by: &Sighting) -> String {
     let is_over = by.is_past();
     match by.age {
-        Age::Ago(length) if is_over => messages::holder_has_died(&write_duration(length)),
-        Age::Ago(length) => messages::lock_renewed(&write_duration(length)),
+        Age::Ago(length) if is_over => format!(
+            "not renewed for {length}: the process holding the lock has probably died",
+            length = write_duration(length)
+        ),
+        Age::Ago(length) => format!("renewed {length} ago", length = write_duration(length)),
         Age::OverLease => "expired: the process holding the lock has probably died".to_owned(),
     }
 }
@@ -186,12 +200,12 @@ impl Sighting {
     pub fn advise(&self, run: &HoldingRun) -> String {
         // After a handover the place where the run continues follows its name, which has no blank.
         let (name, place) = self.holder.run.split_once(' ').unwrap_or((&self.holder.run, ""));
-        let take_over = messages::take_over(&"--take-over \"why\"");
+        let take_over = format!("take the lock over: {option}", option = "--take-over \"why\"");
         match run {
             HoldingRun::Alive(process) => {
                 return format!(
                     "{} (process {process} on this machine), or stop that process and resume the run:\n  quorate resume {name}\nor {take_over}",
-                    messages::wait_for_holder()
+                    WAIT_FOR_HOLDER
                 );
             }
             HoldingRun::BrokenOff => {
@@ -205,8 +219,8 @@ impl Sighting {
             HoldingRun::Stranger | HoldingRun::Elsewhere => {}
         }
         let first = match self.is_past() {
-            true => messages::check_what_is_left(),
-            false => messages::wait_for_holder(),
+            true => "check the nodes for changes that the run left behind",
+            false => WAIT_FOR_HOLDER,
         };
         if *run == HoldingRun::Elsewhere {
             return format!("{first} (it is still running {place}), or {take_over}");
@@ -217,7 +231,9 @@ impl Sighting {
             format!(" {place}")
         };
         let resume = match self.holder.kind {
-            HolderKind::Run => messages::continue_own_run(&place, &name),
+            HolderKind::Run => {
+                format!("; if it is your own run, continue it{place}:\n  quorate resume {name}\nor")
+            }
             HolderKind::Prompt | HolderKind::Script => "; or".to_owned(),
         };
         format!("{first}{resume} {take_over}")

@@ -219,11 +219,13 @@ impl<'a> MaintenanceLock<'a> {
             }
             let survey = self.renew().await;
             if !self.is_fresh() && self.clock.now() >= end {
-                let why = messages::not_renewed(
-                    &write_duration(self.lease()),
-                    &survey.answered(),
-                    &survey.size(),
-                    &self.seats.kind(),
+                let why = format!(
+                    "for {length}, every attempt to renew the lock has failed to reach a majority; on the \
+                     last attempt, {answered} of {size} {seats} answered",
+                    length = write_duration(self.lease()),
+                    answered = survey.answered(),
+                    size = survey.size(),
+                    seats = self.seats.kind()
                 );
                 self.lose(why);
             } else if !self.is_fresh() && self.lost.borrow().is_none() {
@@ -520,7 +522,12 @@ impl<'a> MaintenanceLock<'a> {
             Some(taker) if self.is_degraded.get() || !may_be_ours => self.lose(taker.describe()),
             None if !may_be_ours && !self.is_degraded.get() => {
                 let gone = survey.size() - still - silent;
-                self.lose(messages::lock_gone(&gone, &survey.size(), &self.seats.kind()));
+                self.lose(format!(
+                    "the lock is missing on {gone} of {size} {seats}, so someone else may \
+                    have held it in the meantime",
+                    size = survey.size(),
+                    seats = self.seats.kind()
+                ));
             }
             None if self.claim.degraded.is_some() && still > 0 => {
                 self.is_degraded.set(true);

@@ -5,7 +5,6 @@ use async_trait::async_trait;
 use super::seat::{Action, Age, Reply, Seats};
 use crate::inventory::{NodeName, NodeSet};
 use crate::library::{LOCK_MARK, LOCK_PROGRAM, lock_file};
-use crate::messages;
 use crate::transport::{Purpose, Request, Transport, TransportError};
 use crate::value::{CommandLine, quote};
 
@@ -77,7 +76,7 @@ impl Seats for NodeSeats<'_> {
     }
 
     fn kind(&self) -> &'static str {
-        messages::seats_on_nodes()
+        "lock nodes"
     }
 
     async fn ask(&self, seat: usize, ours: &str, action: &Action) -> Reply {
@@ -95,10 +94,12 @@ impl Seats for NodeSeats<'_> {
                     .last()
                     .unwrap_or("nothing")
                     .to_owned();
-                Reply::Silent(messages::cannot_hold(&said))
+                Reply::Silent(format!("it cannot hold a lock: {said}"))
             }),
-            Err(TransportError::Unreachable { why, .. }) => Reply::Silent(messages::seat_not_reached(&why)),
-            Err(TransportError::Unknown { why, .. }) => Reply::Unsure(messages::seat_not_answered(&why)),
+            Err(TransportError::Unreachable { why, .. }) => {
+                Reply::Silent(format!("could not be reached: {why}"))
+            }
+            Err(TransportError::Unknown { why, .. }) => Reply::Unsure(format!("did not answer: {why}")),
             Err(error) => Reply::Silent(error.to_string()),
         }
     }

@@ -1,6 +1,5 @@
 use super::holder::Holder;
 use super::seat::{Action, Age, Reply, Seats};
-use crate::messages;
 
 /// A holder as its seats show it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,11 +32,8 @@ impl Sighting {
             None => String::new(),
         };
         format!(
-            "{} {} (run {}) since {}{why}",
-            messages::has_it_for(&holder.owner),
-            holder.runbook,
-            holder.run,
-            holder.since
+            "{} holds it for {} (run {}) since {}{why}",
+            holder.owner, holder.runbook, holder.run, holder.since
         )
     }
 }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::ServiceTarget;
 use crate::check::{Program, ServiceDefinition};
-use crate::messages;
 
 /// The name of the checks of the installation for `--override`.
 pub(crate) const INSTALLATION: &str = "installation";
@@ -50,9 +49,10 @@ pub(crate) fn bypass_by_unit(
 ) -> Option<String> {
     let mut owners = unit_owners(program, &plain.service).into_iter();
     let owner = owners.find(|it| names_unit_of(program, plain, it) && is_exposed(it))?;
-    Some(messages::bypasses_guards(
-        &plain.name(),
-        &source_of(program, owner),
-        &owner.name,
+    Some(format!(
+        "`{unit}` would bypass the guards of {source}; write `{service}` instead",
+        unit = plain.name(),
+        source = source_of(program, owner),
+        service = owner.name
     ))
 }

@@ -43,7 +43,11 @@ impl ValueFiles {
                 let (value, empty) = (value_in(&text, kind), format!("--set {name}: `{file}` is empty"));
                 match kind {
                     _ if kind.is_list_of_texts() && value.contains(' ') && !value.contains([',', '\n']) => {
-                        warn(&format!("warning: {}", crate::messages::spaced_item(name)));
+                        warn(&format!(
+                            "warning: `{name}` is split at spaces and commas, its outer brackets are \
+                             removed, and quotes and ranges are not interpreted; for such items, declare a \
+                             `string` and use `| lines`"
+                        ));
                     }
                     _ if !value.is_empty() => {}
                     Type::Nodes | Type::Command => return Err(ProjectError::Given(empty)),
@@ -95,7 +99,9 @@ fn looks_like_file(name: &str) -> bool {
         || name
             .rsplit_once('/')
             .is_some_and(|(folder, _)| Path::new(folder).is_dir())
-        || crate::messages::file_endings()
+        || "asc bak cer cert cfg cnf conf crt csr csv dat env gz hosts html ini j2 json jsonl key keyring \
+            list log lst md out pem properties pub py runbook secret sh sql text tmp tmpl token toml tsv \
+            txt xml yaml yml"
             .split_ascii_whitespace()
             .any(has_ending)
 }

@@ -9,7 +9,6 @@ use crate::diagnostic::text::write_count;
 use crate::diagnostic::{SourceMap, Span};
 use crate::inventory::NodeSet;
 use crate::journal::{FanOut, RunFailure, RunFailureKind};
-use crate::messages;
 
 /// Width of the column that says what a line is about.
 const WIDTH: usize = 12;
@@ -121,10 +120,10 @@ fn client_hosts(ledger: &Ledger) -> NodeSet {
 
 pub(super) fn kind_word(kind: RunFailureKind) -> &'static str {
     match kind {
-        RunFailureKind::Refused => messages::refused_by_guard(),
-        RunFailureKind::Locked => messages::cluster_locked(),
-        RunFailureKind::Unreachable => messages::node_not_reached(),
-        RunFailureKind::Unknown => messages::outcome_unknown(),
+        RunFailureKind::Refused => "refused by a guard",
+        RunFailureKind::Locked => "the cluster is locked",
+        RunFailureKind::Unreachable => "a node could not be reached",
+        RunFailureKind::Unknown => "the outcome of a step is unknown",
         kind => kind.word(),
     }
 }

@@ -595,7 +595,7 @@ impl Executor<'_> {
         match replied {
             Ok(outcome) if !act.ok.contains(&i64::from(outcome.status)) => {
                 let said = error_summary(&outcome.errors, &outcome.output);
-                let message = format!("{}{said}", messages::ended_with(&act.command, &outcome.status));
+                let message = format!("`{}` ended with status {}{said}", act.command, outcome.status);
                 Err(context.fail(RunFailureKind::Failed, message))
             }
             Ok(outcome) => match &act.expect {
@@ -608,8 +608,10 @@ impl Executor<'_> {
                     Err(context.fail(RunFailureKind::Failed, message))
                 }
                 Some(expected) if !is_expected(expected, &outcome.output) => {
-                    let message = messages::output_differs(&act.command, &expected)
-                        + &error_summary(&outcome.errors, &outcome.output);
+                    let message = format!(
+                        "the output of `{command}` does not match /{expected}/",
+                        command = act.command
+                    ) + &error_summary(&outcome.errors, &outcome.output);
                     Err(context.fail(RunFailureKind::Failed, message))
                 }
                 _ => Ok(outcome),
@@ -642,7 +644,7 @@ impl Executor<'_> {
                 Err(context.fail(RunFailureKind::Refused, why).with_help(help))
             }
             Err(error @ TransportError::Unreachable { .. }) => {
-                let message = messages::not_started(&act.command, &error);
+                let message = format!("`{command}` was not started: {error}", command = act.command);
                 Err(context.fail(RunFailureKind::Unreachable, message))
             }
             Err(TransportError::NotWritten { why }) => {
@@ -657,8 +659,11 @@ impl Executor<'_> {
                 Err(context.fail(RunFailureKind::Unknown, error.to_string()))
             }
             Err(TransportError::Unknown { node, why, .. }) => {
-                let message = messages::may_have_run(&act.command, &node, &why);
-                let help = messages::check_first(&node);
+                let message = format!(
+                    "the result of `{command}` on {node} is unknown: {why}",
+                    command = act.command
+                );
+                let help = format!("check the state of {node} before you do anything else");
                 Err(context.fail(RunFailureKind::Unknown, message).with_help(help))
             }
         }
@@ -667,9 +672,10 @@ impl Executor<'_> {
     /// `within` is asked before each act; it never kills one in flight.
     pub(super) fn check_deadline(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         match context.deadline {
-            Some(deadline) if self.now() >= deadline => {
-                Err(self.recovery().out_of_time(context, messages::time_is_over()))
-            }
+            Some(deadline) if self.now() >= deadline => Err(self.recovery().out_of_time(
+                context,
+                "the `within` block ran out of time, so its remaining steps are skipped",
+            )),
             _ => Ok(()),
         }
     }

@@ -14,7 +14,6 @@ use crate::diagnostic::text::replace_internal_names;
 use crate::journal::{
     BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
 };
-use crate::messages;
 use crate::plan::{Plan, Step, StepKind, describe_step, describe_undo};
 use crate::transport::{Answer, Decision, Question, QuestionKind, StepPath};
 use crate::value::Value;
@@ -367,10 +366,14 @@ impl Executor<'_> {
         let on_node = node.as_ref().map_or(String::new(), |node| format!(" on {node}"));
         let lasting = RunFailure {
             kind: RunFailureKind::Failed,
-            message: messages::cleanup_failed(&kind.word(), &on_node, &failure.message),
+            message: format!(
+                "the `{cleanup}` block{on_node} failed: {why}",
+                cleanup = kind.word(),
+                why = failure.message
+            ),
             help: Some(format!(
                 "{}\na resume does not return to a host whose failure was tolerated: repeat it with `quorate run --limit HOST`",
-                messages::finish_cleanup()
+                "finish by hand what that block should have done; if it may fail, put `try < ... >` inside it"
             )),
             at: failure.at,
             node,
@@ -399,7 +402,9 @@ impl Executor<'_> {
         }
         self.record(EventKind::Note {
             place: context.place(),
-            text: messages::not_caught(&statement),
+            text: format!(
+                "`{statement}` does not continue, because an `undo` or `finally` inside it has failed"
+            ),
         });
         false
     }
@@ -459,7 +464,10 @@ impl Executor<'_> {
         let question = Question {
             kind: QuestionKind::Confirm,
             name: format!("undo-{}", cleanup.place.step.0),
-            text: self.masked(messages::undo_or_not(&failure, &describe_undo(&cleanup.steps))),
+            text: self.masked(format!(
+                "{failure}. Run the undo step ({undo})?",
+                undo = describe_undo(&cleanup.steps)
+            )),
             node: cleanup.place.node.clone(),
             rehearsed_as: None,
             path: cleanup.context.path.child("undo"),

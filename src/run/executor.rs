@@ -26,7 +26,6 @@ use crate::evaluate::{ExecutionTarget, Frame, Memo};
 use crate::inventory::NodeName;
 use crate::journal::{Event, EventKind, Recorder, RunFailureKind};
 use crate::library::Facts;
-use crate::messages;
 use crate::plan::{DEFAULT_FAN_OUT, NodeLimit, Plan, Step, StepKind, describe_step};
 use crate::syntax::{SimpleWord, Written};
 use crate::transport::{Decision, Io, StepPath};
@@ -210,7 +209,10 @@ impl Executor<'_> {
     /// Ctrl-C ends a run between two steps, but never in the middle of a node.
     pub(super) fn check_interrupt(&self, context: &ExecutionContext) -> Result<(), Interrupt> {
         if context.node().is_none() && self.is_stopping(context) {
-            return Err(context.fail(RunFailureKind::Interrupted, messages::nothing_more_started()));
+            return Err(context.fail(
+                RunFailureKind::Interrupted,
+                "interrupted: no further step was started",
+            ));
         }
         Ok(())
     }

@@ -50,7 +50,12 @@ impl Executor<'_> {
             }
             let counted = self.gate().count_members(context, &target).await?;
             let message = match &counted.blind {
-                Some(why) if acting.takes_away => messages::not_compared(&service.group, &service.name, &why),
+                Some(why) if acting.takes_away => format!(
+                    "cannot compare the inventory group {group} with the members of the service \
+                     {service}: {why}",
+                    group = service.group,
+                    service = service.name
+                ),
                 Some(_) => continue,
                 None => match counted.differences(&group) {
                     Some(parts) => messages::group_differs(&service.group, &service.name, &parts),
@@ -98,12 +103,19 @@ impl Executor<'_> {
     async fn try_suggested(&self, context: &ExecutionContext, target: &ServiceTarget) {
         let why = match self.gate().count_members(context, target).await {
             Ok(Counted { blind: Some(why), .. }) => why,
-            Ok(counted) if counted.named.is_within(&counted.down) => messages::no_member_up().to_owned(),
+            Ok(counted) if counted.named.is_within(&counted.down) => {
+                "no member is running on any of these hosts".to_owned()
+            }
             Err(Interrupt::RunFailure(failure)) => failure.message,
             _ => return,
         };
         self.unguarded.borrow_mut().push(target.key());
-        let text = messages::not_guarded(&target.name(), &why, &target.service.module);
+        let text = format!(
+            "warning: {service} is not guarded: {why}. If it runs on these hosts, add `[systems.{system}]` \
+             with its settings to cluster.toml",
+            service = target.name(),
+            system = target.service.module
+        );
         self.record(EventKind::Note {
             place: context.place(),
             text,

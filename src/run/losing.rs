@@ -15,7 +15,6 @@ use crate::check::conventions::ON_LEAVE_ALERTS;
 use crate::evaluate::{Ask, Reply};
 use crate::inventory::{LEAVING, NodeName};
 use crate::journal::RunFailureKind;
-use crate::messages;
 use crate::plan::{REBOOT_EVERY, ServiceTarget, Step, is_take_out, leaving_verbs};
 use crate::syntax::{Arguments, ServiceAction};
 use crate::value::{CommandLine, Type, Value};
@@ -169,7 +168,7 @@ impl Executor<'_> {
         let boot = watch.before_change(step, Change::Boot).await?;
         // Without it nobody could tell a reboot from a node that never went down.
         let before = self.boot_id(context, &node).await.map_err(|why| {
-            let message = messages::no_boot_id(&node, &why);
+            let message = format!("{node} was not rebooted: its boot id cannot be read: {why}");
             context.fail(RunFailureKind::Failed, message)
         })?;
         act.may_disconnect = true;
@@ -193,9 +192,15 @@ impl Executor<'_> {
             self.pause(context, REBOOT_EVERY).await;
             let (kind, message) = match self.boot_id(context, &node).await {
                 Ok(now) if now != before => break,
-                Ok(_) => (RunFailureKind::Failed, messages::not_rebooted(&node)),
+                Ok(_) => (
+                    RunFailureKind::Failed,
+                    format!("{node} has not rebooted: its boot id has not changed"),
+                ),
                 Err(why) if !progress.is_over() => (RunFailureKind::Unreachable, why),
-                Err(why) => (RunFailureKind::Unreachable, messages::not_back(&node, &why)),
+                Err(why) => (
+                    RunFailureKind::Unreachable,
+                    format!("{node} has not come back after its reboot: {why}"),
+                ),
             };
             if progress.is_over() {
                 progress.end(false);

@@ -218,7 +218,10 @@ impl Executor<'_> {
     ) -> Result<usize, Interrupt> {
         match self.value_as(context, written, &Type::Int).await? {
             Value::Int(number) if number >= 0 => Ok(number as usize),
-            other => Err(context.fail(RunFailureKind::Failed, messages::not_a_count(&other))),
+            other => Err(context.fail(
+                RunFailureKind::Failed,
+                format!("expected a count of 0 or more, but got {other}"),
+            )),
         }
     }
 
@@ -296,7 +299,7 @@ impl Executor<'_> {
         if let Some(node) = ask.node.as_ref().filter(|it| context.node() != Some(it))
             && self.gate().absent().is_hidden(node)
         {
-            return Reply::Silent(crate::messages::taken_out(node));
+            return Reply::Silent(format!("{node} was taken out"));
         }
         if let Some(path) = ask.command.as_str().strip_prefix(CHANGED_PROBE)
             && !ask.command.is_own

@@ -124,7 +124,11 @@ impl Executor<'_> {
             if is_surprise {
                 self.record(EventKind::Note {
                     place: context.place(),
-                    text: messages::taken_down_by_command(&one.name()),
+                    text: format!(
+                        "this command restarted or stopped {service}, so the guards for that \
+                        service apply from now on",
+                        service = one.name()
+                    ),
                 });
                 self.gate().count_as_down(context, node, one);
             }
@@ -192,9 +196,10 @@ impl Executor<'_> {
         }
         let mut failed = self.command_effects.failed.borrow_mut();
         match failed.get(statement) {
-            Some(canary) if Some(canary) != context.node() => {
-                Err(context.fail(RunFailureKind::Failed, messages::canary_failed(canary)))
-            }
+            Some(canary) if Some(canary) != context.node() => Err(context.fail(
+                RunFailureKind::Failed,
+                format!("not run here: the command was tried on {canary} first and failed there"),
+            )),
             // A person has chosen to retry.
             _ => {
                 failed.remove(statement);

@@ -7,7 +7,6 @@ use super::executor::Executor;
 use super::watch::Leaving;
 use crate::evaluate::ExecutionTarget;
 use crate::journal::{EventKind, RunFailureKind};
-use crate::messages;
 use crate::plan::Step;
 use crate::syntax::Written;
 use crate::transport::{Question, QuestionKind};
@@ -84,8 +83,12 @@ impl Executor<'_> {
         if left.is_empty() {
             return Ok(());
         }
-        let message = messages::down_after_outage(&left.join(", "));
-        let help = messages::start_inside_outage();
+        let message = format!(
+            "these services are still stopped at the end of the `outage` block: {services}",
+            services = left.join(", ")
+        );
+        let help = "start each of these services before the outage block ends, or write `leave SERVICE \
+            stopped \"why\"`";
         Err(context.fail(RunFailureKind::Failed, message).with_help(help))
     }
 
@@ -101,7 +104,11 @@ impl Executor<'_> {
         let open = crate::value::write_duration(std::time::Duration::from_secs(
             self.now().saturating_sub(outage.since).as_secs(),
         ));
-        failure.message = messages::during_outage(&failure.message, &outage.why, &open);
+        failure.message = format!(
+            "{failure} (this happened {open} into the planned outage; outage reason: {why})",
+            failure = failure.message,
+            why = outage.why
+        );
         Interrupt::RunFailure(failure)
     }
 }

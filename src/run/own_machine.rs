@@ -2,7 +2,6 @@ use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
-use crate::messages;
 use crate::plan::{Plan, forecast};
 
 /// The name by which a person overrides that quorate spares the machine it runs on.
@@ -10,7 +9,7 @@ pub const OWN_MACHINE: &str = "own-machine";
 
 /// Why a command is refused that would take down the machine on which quorate runs, and what to do about it.
 pub fn describe_own_machine(command: &str, node: &NodeName) -> (String, String) {
-    let why = messages::takes_down_own_machine(&command, node, &"quorate");
+    let why = format!("`{command}` would take down {node}, the machine on which quorate is running");
     let help = format!(
         "exclude {node}, or run quorate from another machine; to proceed anyway, pass --override {OWN_MACHINE}=\"why\" (quorate will go down with the machine, so run `quorate resume` once the machine is back)"
     );

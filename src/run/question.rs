@@ -1,7 +1,6 @@
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use crate::journal::{EventKind, NOBODY, RunFailureKind};
-use crate::messages;
 use crate::syntax::Written;
 use crate::transport::{Answer, Question, QuestionKind};
 use crate::value::Value;
@@ -64,9 +63,12 @@ impl Executor<'_> {
         let interrupt = |kind, message: String| Err(context.fail(kind, message));
         match answer {
             Answer::Yes => Ok(()),
-            Answer::No => interrupt(RunFailureKind::Declined, messages::answered_no(&headline)),
+            Answer::No => interrupt(
+                RunFailureKind::Declined,
+                format!("you answered no to \"{headline}\""),
+            ),
             Answer::Later => {
-                let help = messages::rest_to_do();
+                let help = "the remaining steps were not run, including any undo and finally steps";
                 interrupt(RunFailureKind::Paused, format!("paused: {}", question.text))
                     .map_err(|interrupt| interrupt.with_help(help))
             }
@@ -81,7 +83,7 @@ impl Executor<'_> {
                     }
                     _ => format!("run it at a terminal, or pass --answer {}=yes", question.name),
                 };
-                let message = messages::no_terminal(&headline);
+                let message = format!("there is no terminal on which to ask \"{headline}\"");
                 interrupt(RunFailureKind::Declined, message).map_err(|interrupt| interrupt.with_help(help))
             }
         }

@@ -5,7 +5,6 @@ use super::executor::Executor;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailure, RunFailureKind};
-use crate::messages;
 
 /// Repairs what a failure or an interruption has left half done.
 #[derive(Clone, Copy)]
@@ -66,7 +65,10 @@ impl Recovery<'_, '_> {
             let place = there.place();
             self.run.record(EventKind::Note {
                 place: place.clone(),
-                text: messages::brought_back(&one.name),
+                text: format!(
+                    "the run is ending early, so quorate is starting {service} again before it exits",
+                    service = one.name
+                ),
             });
             if let Err(Interrupt::RunFailure(failure)) =
                 self.run.services().start(&there, &one.node, &one.target).await

@@ -5,7 +5,6 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::guard::Verdict;
 use crate::journal::{EventKind, write_guard_values};
-use crate::messages;
 use crate::plan::{Step, describe_test};
 use crate::preview::condition_comment;
 use crate::syntax::{Expression, Test, Written};
@@ -148,7 +147,10 @@ pub(super) fn reason_or_values(context: &ExecutionContext, test: &Test, verdict:
 /// A refusal in words: the guard and what was measured.
 pub(super) fn refusal(what: &str, verdict: &Verdict) -> String {
     match &verdict.truth {
-        Truth::Unknown(_) => messages::counts_as_failed(&what, &verdict.reason),
-        _ => messages::guard_does_not_hold(&what, &verdict.reason),
+        Truth::Unknown(_) => format!(
+            "`{what}` cannot be checked, so it counts as failed: {why}",
+            why = verdict.reason
+        ),
+        _ => format!("`{what}` does not hold: {why}", why = verdict.reason),
     }
 }

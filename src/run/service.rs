@@ -64,7 +64,7 @@ impl<'w> Services<'_, 'w> {
                         UnitState::Stopped => "stopped",
                         UnitState::OnDemand => "on demand",
                         UnitState::Degraded => "degraded",
-                        UnitState::Changing => messages::changing_state(),
+                        UnitState::Changing => "starting or stopping",
                         UnitState::Missing | UnitState::Unknown => "unknown",
                     };
                     let place = context.place();
@@ -148,10 +148,10 @@ impl<'w> Services<'_, 'w> {
                             .progress
                             .note_missing(context, &one.service.name);
                     }
-                    let why = messages::not_in_group(&node, &one.service.group);
+                    let why = format!("{node} is not in {group}", group = one.service.group);
                     self.pass_over(context, &one, verb, &why);
                 }
-                Presence::NotInstalled => self.pass_over(context, &one, verb, messages::not_installed()),
+                Presence::NotInstalled => self.pass_over(context, &one, verb, "it is not installed here"),
             }
         }
         Ok(present)
@@ -177,7 +177,7 @@ impl<'w> Services<'_, 'w> {
             Reply::Ran { status: 1, .. } => Ok(Presence::NotInstalled),
             reply => {
                 let (name, said) = (&target.service.name, said(&reply));
-                let message = messages::unknown_presence(&name, &said);
+                let message = format!("cannot determine whether {name} is installed: {said}");
                 Err(context.fail(kind_of(&reply), message))
             }
         }
@@ -318,7 +318,7 @@ impl<'w> Services<'_, 'w> {
             if self.status(context, node, &one).await? == Some(false) {
                 self.run.reconciler().stop_relying(Some(&one), node);
                 self.run.watch().forget_service(node, &one);
-                self.pass_over(context, &one, "stop", messages::already_stopped());
+                self.pass_over(context, &one, "stop", "it is already stopped");
             } else {
                 running.push(one);
             }
@@ -392,7 +392,9 @@ impl<'w> Services<'_, 'w> {
                 Err(context.fail(RunFailureKind::Failed, message))
             }
             None => {
-                let message = messages::perhaps_running(&name, &node);
+                let message = format!(
+                    "{name} was told to stop on {node}, but the status command does not report it as stopped"
+                );
                 Err(context.fail(RunFailureKind::Unknown, message))
             }
         }
@@ -408,7 +410,7 @@ impl<'w> Services<'_, 'w> {
         let state = self.unit_state(context, node, target).await?;
         let has_run = state.serves() || self.run.state.borrow().stopped.has(target, node);
         if state.runs() == Some(true) {
-            self.pass_over(context, target, "start", messages::already_running());
+            self.pass_over(context, target, "start", "it is already running");
             self.forget_stopped(context, node, target);
             self.run.reconciler().rely_on(context, target, node);
             if !self.run.gate().tokens_of(target).contains(node) {
@@ -500,8 +502,12 @@ impl<'w> Services<'_, 'w> {
             };
             let needed = ServiceTarget::whole(needed);
             if let Some(missing) = self.missing(context, node, need, &needed).await? {
-                let message = messages::needs_other(&target.service.name, &need.service, &missing);
-                let help = messages::start_first(&need.service);
+                let message = format!(
+                    "{service} needs {needed}: {missing}",
+                    service = target.service.name,
+                    needed = need.service
+                );
+                let help = format!("start {service} first", service = need.service);
                 self.run.refuse(context, &need.service, message, Some(help))?;
             }
         }
@@ -517,13 +523,18 @@ impl<'w> Services<'_, 'w> {
     ) -> Result<Option<String>, Interrupt> {
         if need.on_same_node {
             let runs = self.comes_up(context, node, needed).await?;
-            return Ok((!runs).then(|| messages::not_running_here(&node)));
+            return Ok((!runs).then(|| format!("it is not running on {node}")));
         }
         let Some(loss) = self.run.gate().loss_now(context, needed).await? else {
             return Ok(None);
         };
         let (away, members, may) = (loss.away, loss.members, loss.may_be_away);
-        Ok((!loss.is_allowed()).then(|| messages::members_away(&away, &members, &loss.nodes, &may)))
+        Ok((!loss.is_allowed()).then(|| {
+            format!(
+                "{away} of its {members} members are down ({nodes}), but at most {may} may be down",
+                nodes = loss.nodes
+            )
+        }))
     }
 
     /// `leave SERVICE stopped "why"`

@@ -129,7 +129,10 @@ impl Services<'_, '_> {
             self.run.wait_unless_interrupted(context, &name, pause).await?;
             self.run.check_deadline(context)?;
         }
-        let (place, text) = (context.place(), messages::start_unconfirmed(&name, &node));
+        let (place, text) = (
+            context.place(),
+            format!("warning: after the start, the status command does not show {name} running on {node}"),
+        );
         self.run.record(EventKind::Note { place, text });
         Ok(())
     }
@@ -151,7 +154,10 @@ impl Services<'_, '_> {
         while let Ok(UnitState::Running) = self.measure_unit(&checks, node, target).await {
             if self.run.now() >= began + STATUS_GRACE {
                 let failure = checks.fail(RunFailureKind::Failed, messages::still_running(&name, &node));
-                return Err(failure.with_help(messages::status_may_not_tell()));
+                return Err(failure.with_help(
+                    "if its status command ends with 0 for a stopped service too, \
+                    say in `after stop` how to tell",
+                ));
             }
             let pause = self.run.pause(&checks, STARTING_EVERY);
             self.run.wait_unless_interrupted(&checks, &name, pause).await?;
@@ -220,9 +226,10 @@ impl Services<'_, '_> {
             .await?;
         match self.run.probe_status(context, node, command).await {
             Reply::Ran { status, .. } => Ok(UnitState::of_status(status)),
-            Reply::Silent(why) => {
-                Err(context.fail(RunFailureKind::Unreachable, messages::unknown_state(&node, &why)))
-            }
+            Reply::Silent(why) => Err(context.fail(
+                RunFailureKind::Unreachable,
+                format!("{node} did not answer: {why}"),
+            )),
         }
     }
 }

@@ -14,7 +14,6 @@ use crate::check::Origin;
 use crate::check::conventions::SOURCE_PROBE;
 use crate::journal::RunFailureKind;
 use crate::library::{LocalFiles, Source};
-use crate::messages;
 use crate::syntax::{CommandCall, Expression, TemplatePart};
 use crate::transport::{Input, Outcome, Request, TransportError, hash_bytes, read_names, stamp_of};
 use crate::value::{Transfer, Type, Value};
@@ -111,7 +110,10 @@ impl Executor<'_> {
             let claimed = Rc::make_mut(&mut self.state.borrow_mut().fetched)
                 .claim(Path::new(&*path), Path::new(&*origin));
             claimed.map_err(|other| {
-                let message = messages::fetched_twice(&origin, &other.display());
+                let message = format!(
+                    "{origin} would overwrite the local copy of {other}: fetch them to different folders",
+                    other = other.display()
+                );
                 context.fail(RunFailureKind::Failed, message)
             })?;
         }

@@ -15,7 +15,6 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailureKind};
-use crate::messages;
 use crate::plan::{ServiceTarget, Step};
 use crate::syntax::{Arguments, Expression};
 use crate::transport::{Question, QuestionKind};
@@ -191,8 +190,14 @@ impl Executor<'_> {
         let now = groups.of(&self.plan.inventory, &membership.group);
         if now.is_some_and(|nodes| nodes.contains(host)) == membership.joins {
             let message = match membership.joins {
-                true => messages::cannot_join(host, &membership.group),
-                false => messages::cannot_leave(host, &membership.group),
+                true => format!(
+                    "{host} cannot join {group}: it is already in that group",
+                    group = membership.group
+                ),
+                false => format!(
+                    "{host} cannot leave {group}: it is not in that group",
+                    group = membership.group
+                ),
             };
             return Err(context.fail(RunFailureKind::Failed, message));
         }

@@ -15,7 +15,6 @@ use crate::check::conventions::ON_FIRST_RETURN;
 use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, QUIET_WAIT, RunFailureKind};
-use crate::messages;
 use crate::plan::{Step, StepKind, describe_test};
 use crate::preview::condition_comment;
 use crate::syntax::{Test, Written};
@@ -173,12 +172,19 @@ impl Executor<'_> {
                         .wait_unless_interrupted(context, &what, self.judge_or_assume(context, test))
                         .await??;
                     if let Truth::Unknown(_) = verdict.truth {
-                        reason = messages::while_is_unknown(&reason, &verdict.reason);
+                        reason = format!(
+                            "{reason}; its `as long as` condition cannot be checked ({why})",
+                            why = verdict.reason
+                        );
                         window = Holding::default();
                     }
                     let why = || match unit {
                         Some(_) => "the unit has failed".to_owned(),
-                        None => messages::wait_is_pointless(&describe_test(&test.node), &verdict.reason),
+                        None => format!(
+                            "its `as long as` condition, `{guard}`, is false ({why})",
+                            guard = describe_test(&test.node),
+                            why = verdict.reason
+                        ),
                     };
                     matches!(verdict.truth, Truth::No).then(why)
                 }
@@ -316,9 +322,9 @@ impl Executor<'_> {
                 let (service, node) = (what.trim_end_matches("-works"), self.current_node(context)?);
                 format!("{service} does not work on {node} after {length}: {reason}")
             }
-            Some(why) => messages::gave_up_waiting(&what, &length, &why),
-            None if is_blind => messages::waited_unmeasured(&length, &what, &reason),
-            None => messages::waited_in_vain(&length, &what, &reason),
+            Some(why) => format!("stopped waiting for `{what}` after {length}: {why}"),
+            None if is_blind => format!("waited {length} for `{what}`, which cannot be checked: {reason}"),
+            None => format!("timed out after {length} waiting for `{what}`: {reason}"),
         };
         Err(
             match context.deadline.is_some_and(|deadline| self.now() >= deadline) {
@@ -342,7 +348,12 @@ impl Executor<'_> {
         }
         let stop = &self.options.stop_requested;
         let done = stop.unless_ended(context.path.is_leaving(), waiting).await;
-        done.ok_or_else(|| context.fail(RunFailureKind::Interrupted, messages::wait_interrupted(&what)))
+        done.ok_or_else(|| {
+            context.fail(
+                RunFailureKind::Interrupted,
+                format!("interrupted while waiting for `{what}`"),
+            )
+        })
     }
 }
 
@@ -385,10 +396,14 @@ struct InVain {
 fn describe_look(look: Look, reason: &str, needed: Duration) -> String {
     let needed = || crate::value::write_duration(needed);
     match look {
-        Look::HoldsFor(held) if held.as_secs() == 0 => format!("{} {}", messages::must_hold_for(), needed()),
+        Look::HoldsFor(held) if held.as_secs() == 0 => format!(
+            "{} {}",
+            "the condition is met now, but must stay met for another",
+            needed()
+        ),
         Look::HoldsFor(held) => {
             let held = crate::value::write_duration(Duration::from_secs(held.as_secs()));
-            format!("{} {}", messages::holds_for(&held), needed())
+            format!("it has held for {held} of the required {}", needed())
         }
         _ => reason.to_owned(),
     }

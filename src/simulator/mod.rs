@@ -410,7 +410,7 @@ fn lose(node: String, lost: Lost, limit: Duration) -> TransportError {
     let is_late = matches!(lost, Lost::TookTooLong);
     let why = match lost {
         Lost::TookTooLong => messages::took_longer(&crate::value::write_duration(limit)),
-        Lost::ConnectionLost => messages::connection_lost().to_owned(),
+        Lost::ConnectionLost => "the connection was lost".to_owned(),
     };
     TransportError::Unknown { node, why, is_late }
 }

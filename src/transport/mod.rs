@@ -72,7 +72,6 @@ use thiserror::Error;
 
 use crate::inventory::MASK;
 use crate::inventory::NodeName;
-use crate::messages;
 use crate::value::{CommandLine, Secret, note_masked_output};
 
 /// What a command is for.
@@ -188,7 +187,7 @@ impl Outcome {
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum TransportError {
     /// It surely did not run.
-    #[error("{}", messages::not_reached(node, why))]
+    #[error("{node} could not be reached: {why}")]
     Unreachable {
         /// The node.
         node: String,

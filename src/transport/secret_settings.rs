@@ -7,7 +7,6 @@ use std::path::Path;
 use super::in_home;
 use crate::diagnostic::text::decode_text;
 use crate::inventory::{Installation, NodeName, NodeSecret, SecretSource};
-use crate::messages;
 use crate::value::{Secret, quote};
 
 /// A shorter secret is not removed from output: that would take much else with it.
@@ -55,8 +54,8 @@ impl SecretSettings {
         let value = read_secret(secret.source).map(Secret::new);
         let value = value.map_err(|why| {
             format!(
-                "{}: {why}",
-                messages::secret_not_read(&secret.setting, &secret.system)
+                "the setting `{}` of [systems.{}] cannot be read: {why}",
+                secret.setting, secret.system
             )
         });
         self.known

@@ -213,7 +213,9 @@ impl Value {
         };
         Ok(match wanted {
             Type::String | Type::Any => Value::text(text),
-            Type::Path if has_stray_line_end(text) => return Err(no(messages::bare_path())),
+            Type::Path if has_stray_line_end(text) => {
+                return Err(no("a path, because of its line end; remove that with `| trim`"));
+            }
             Type::Path => Value::Path(text.into()),
             Type::Service => Value::Service(text.into()),
             Type::Regex => Value::Regex(text.into()),
@@ -224,31 +226,31 @@ impl Value {
                 .map_err(|_| no(messages::whole_number()))?,
             Type::Number => Decimal::read(text.trim())
                 .map(|_| Value::Number(text.trim().into()))
-                .ok_or_else(|| no(messages::number_example()))?,
+                .ok_or_else(|| no("a number such as 0.25"))?,
             Type::Bool => match text {
                 // Programs print `true` and `false` for it.
                 "yes" | "true" | "True" | "TRUE" => Value::Bool(true),
                 "no" | "false" | "False" | "FALSE" => Value::Bool(false),
-                _ => return Err(no(messages::yes_or_no())),
+                _ => return Err(no("`yes` or `no`")),
             },
             Type::Duration => unit::read_duration(text)
                 .map(Value::Duration)
-                .map_err(|_| no(messages::duration_example()))?,
+                .map_err(|_| no("a duration such as 30s or 5m"))?,
             Type::Size => unit::read_size(text)
                 .map(Value::Size)
-                .map_err(|_| no(messages::size_example()))?,
+                .map_err(|_| no("a size such as 10GB"))?,
             Type::Percent => unit::read_percent(text)
                 .map(Value::Percent)
-                .map_err(|_| no(messages::percentage_example()))?,
+                .map_err(|_| no("a percentage such as 80%"))?,
             Type::Ratio => unit::read_ratio(text)
                 .map(|(one, two)| Value::Ratio(one, two))
-                .map_err(|_| no(messages::ratio_example()))?,
+                .map_err(|_| no("a ratio such as 3:2"))?,
             Type::Version => unit::read_version(text)
                 .map(Value::Version)
-                .map_err(|_| no(messages::version_example()))?,
+                .map_err(|_| no("a version such as 6.0.7"))?,
             Type::Node => find_node(text)
                 .map(Value::Node)
-                .ok_or_else(|| no(messages::node_of_inventory()))?,
+                .ok_or_else(|| no("a node in the inventory"))?,
             Type::Nodes => {
                 let nodes = |name: &str, found: &mut Vec<NodeName>| {
                     let before = found.len();
@@ -259,9 +261,9 @@ impl Value {
                     groups: &|_| None,
                     nodes: &nodes,
                 };
-                let set = ReadSet::read(text, &names).map_err(|_| no(messages::node_set_example()))?;
+                let set = ReadSet::read(text, &names).map_err(|_| no("a set of nodes such as node[1-3]"))?;
                 if !set.strangers.is_empty() {
-                    return Err(no(messages::nodes_of_inventory()));
+                    return Err(no("a set of nodes in the inventory"));
                 }
                 Value::Nodes(set.nodes)
             }
@@ -270,7 +272,10 @@ impl Value {
             })),
             Type::Choice(words) => {
                 if !words.iter().any(|word| word == text) {
-                    return Err(no(&messages::expected_values(&words.join(", "))));
+                    return Err(no(&format!(
+                        "one of the expected values ({words})",
+                        words = words.join(", ")
+                    )));
                 }
                 Value::text(text)
             }
@@ -410,11 +415,11 @@ fn write_table(out: &mut fmt::Formatter<'_>, table: &Table) -> fmt::Result {
             write!(out, "\n…")?;
             break;
         }
-        write!(out, "\n{}", messages::unknown_cell(&why.replace('\n', " ")))?;
+        write!(out, "\n? means unknown: {}", why.replace('\n', " "))?;
         reasons.push(why);
     }
     if table.or_more.is_some() {
-        write!(out, "\n{}", messages::perhaps_more_rows())?;
+        write!(out, "\n(possibly incomplete: some rows could not be read)")?;
     }
     Ok(())
 }

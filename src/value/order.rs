@@ -219,8 +219,19 @@ pub(crate) fn is_time_of_day(text: &str) -> bool {
 pub(crate) fn two_readings(scale: Scale, one: &Value, two: &Value) -> String {
     let (one, two) = (one.to_string(), two.to_string());
     messages::ambiguous(&match scale {
-        Scale::Ratio | Scale::TimeOfDay => messages::ratio_or_time(&one.trim(), &two.trim()),
-        _ => messages::fraction_or_version(&one.trim(), &two.trim()),
+        Scale::Ratio | Scale::TimeOfDay => format!(
+            "{one} and {two} compare differently as ratios and as times of day; declare one of them \
+             `ratio`, or read the hours and minutes as two `int` fields of `match`",
+            one = one.trim(),
+            two = two.trim()
+        ),
+        _ => format!(
+            "{one} and {two} compare differently as fractions and as versions; declare one of them `number` \
+             or `version`, as in `param limit: number = 0.25` or in a field of `match`, or write a version \
+             with three parts, as in 2.9.0",
+            one = one.trim(),
+            two = two.trim()
+        ),
     })
 }
 

@@ -116,7 +116,11 @@ impl Placement {
         };
         // Nothing between quotes would be one empty word.
         if (self.is_joined && items.len() != 1) || (self.quotes.is_some() && items.is_empty()) {
-            return Err(messages::list_touches_text(&name, &items.len()));
+            return Err(format!(
+                "the list `${name}` has {count} items, and touches other text in the command; use `each` to \
+                 give that text to every item, or `join` to make one word",
+                count = items.len()
+            ));
         }
         if self.needs_item && items.is_empty() {
             return Err(messages::empty_in_path(&name));
@@ -150,16 +154,28 @@ impl Placement {
             return Some(messages::lines_as_one_word(&name));
         }
         if self.is_in_code && text.contains(['\'', '"', '\\', '&', '\n']) && !is_default {
-            return Some(messages::code_to_program(&name));
+            return Some(format!(
+                "`${name}` has a quote mark, a backslash, a `&` or a line break, which this program would \
+                 read as code; pass it as data, as with `awk -v` or `psql -v`"
+            ));
         }
         if self.is_in_template && text.contains(['{', '}']) {
-            return Some(messages::brace_in_template(&name));
+            return Some(format!(
+                "`${name}` has a brace, which `match` would read as a field; match a field, and compare \
+                 that with `where`"
+            ));
         }
         if self.meets_login_shell && EXPANDED.is_match(text) && !is_default {
-            return Some(messages::through_login_shell(&name));
+            return Some(format!(
+                "`sudo -i` and `sudo -s` would change `{name}`, because it has a `$` or a line break; leave \
+                 out that option, or pass it as `input=`"
+            ));
         }
         if self.may_be_evaluated && SUBSCRIPT.is_match(text) {
-            return Some(messages::evaluated_value(&name));
+            return Some(format!(
+                "`${name}` has a substitution in brackets, which bash would run if this command took the \
+                 value for a number or a name; pass it as `input=`"
+            ));
         }
         let hazard = self.hazard.as_ref()?;
         let is_safe = match hazard {
@@ -169,7 +185,7 @@ impl Placement {
             _ => quote(text) == text,
         };
         let (place, help) = hazard.describe();
-        (!is_safe).then(|| messages::not_text_here(&name, &place, &help))
+        (!is_safe).then(|| format!("the value of `${name}` would not stay text {place}; {help}"))
     }
 
     /// Whether a word that needs no quotes elsewhere would be syntax here.
@@ -196,7 +212,10 @@ impl Placement {
             .iter()
             .any(|it| bare.trim_end_matches(';').contains(it));
         if self.is_wrapped && has_second_statement {
-            return Err(messages::wrapped_parts(&name));
+            return Err(format!(
+                "`${name}` is several commands, and the program before it would get only the first; send it \
+                 to a shell there as `input=`"
+            ));
         }
         if !self.is_statement || !(text.contains(['#', '\n']) || PARTS.is_match(&bare)) {
             return Ok(text);

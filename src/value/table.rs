@@ -92,10 +92,18 @@ impl Table {
         let find = |wanted: &Column| {
             // A declared name is in lower case, so it cannot choose among spellings.
             if Column::spellings(&self.columns, &wanted.name).len() > 1 {
-                return Err(messages::columns_differ_in_case(&wanted.name));
+                return Err(format!(
+                    "several columns match `{column}` and differ only in case",
+                    column = wanted.name
+                ));
             }
-            Column::place(&self.columns, &wanted.name)
-                .ok_or_else(|| messages::column_not_in_output(&wanted.name, &self.header()))
+            Column::place(&self.columns, &wanted.name).ok_or_else(|| {
+                format!(
+                    "there is no column `{column}` in the output; its columns are {header}",
+                    column = wanted.name,
+                    header = self.header()
+                )
+            })
         };
         let places: Vec<Result<usize, String>> = columns.iter().map(find).collect();
         let declared = Arc::new(columns.to_vec());
@@ -170,7 +178,10 @@ fn convert_cell(cell: Value, column: &Column, find_node: &dyn Fn(&str) -> Option
     };
     let trimmed = text.trim();
     if trimmed.is_empty() && column.kind != Type::String {
-        return Value::unknown(messages::empty_cell(&column.name));
+        return Value::unknown(format!(
+            "the cell under `{column}` is empty",
+            column = column.name
+        ));
     }
     let read = match (&column.kind, trimmed) {
         (Type::String, _) if trimmed.len() == text.len() => return Value::Text(text),

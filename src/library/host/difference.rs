@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::{HostState, Unit, lost_parts};
-use crate::messages;
+
+const NO_LONGER_RUNS: &str = "no longer runs";
 
 /// For how many seconds a service that has started must stay up.
 const STEADY: u64 = 10;
@@ -57,15 +58,15 @@ impl fmt::Display for Difference {
             Difference::CrashLoop(unit) => write!(out, "{unit} keeps crashing"),
             Difference::Shutdown => write!(out, "a shutdown is scheduled; `shutdown -c` cancels it"),
             Difference::Stopped(name) | Difference::Program(name) => {
-                write!(out, "{name} {}", messages::no_longer_runs())
+                write!(out, "{name} {}", NO_LONGER_RUNS)
             }
             Difference::NotFound(unit) => write!(
                 out,
                 "{unit} {}, and its unit file is missing or masked",
-                messages::no_longer_runs()
+                NO_LONGER_RUNS
             ),
-            Difference::Starting(unit) => write!(out, "{unit} {}", messages::is_not_up_yet()),
-            Difference::Unsteady(unit) => write!(out, "{unit} {}", messages::has_just_started()),
+            Difference::Starting(unit) => write!(out, "{unit} has not finished starting"),
+            Difference::Unsteady(unit) => write!(out, "{unit} has only just started"),
             Difference::Mount(path) => write!(out, "{path} is not mounted"),
             Difference::ReadOnly(path) => write!(out, "{path} is mounted read-only"),
             Difference::Full(path) => write!(out, "the file system {path} is full"),

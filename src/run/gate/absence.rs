@@ -111,8 +111,8 @@ impl Absent<'_, '_> {
         };
         self.0.without().advise([node]);
         let help = format!(
-            "{}; to work on it while it stays out, pass --override {TAKEN_OUT}@{node}=\"why\"",
-            crate::messages::put_back_first(node)
+            "run `quorate put-back {node}` first, or leave the host out with --limit; to work on it while \
+             it stays out, pass --override {TAKEN_OUT}@{node}=\"why\""
         );
         self.0.refuse(context, TAKEN_OUT, obstacle.why, Some(help))
     }

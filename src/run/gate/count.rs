@@ -46,14 +46,14 @@ impl Gate<'_, '_> {
         let message = counted.refusal(&budget.node, node, service, &held, &absent, &loss);
         let help = match counted.blind {
             None if !absent.is_empty() => format!("wait for `quorate put-back {absent}`"),
-            Some(_) => messages::find_out_why().to_owned(),
+            Some(_) => "first find out why the cluster state cannot be read".to_owned(),
             None if context.is_concurrent
                 && !held.is_empty()
                 && counted.down.difference(&held).is_empty() =>
             {
-                messages::fewer_at_once().to_owned()
+                "work on fewer hosts at once: write `as budgets allow`, or pass `--fanout 1`".to_owned()
             }
-            None => messages::start_missing().to_owned(),
+            None => "first start one of the members that are down, and wait until it is available".to_owned(),
         };
         self.run
             .refuse(context, &budget_name(&target.service), message, Some(help))
@@ -422,12 +422,20 @@ impl Counted {
         let extra = group.difference(&self.named);
         let mut parts = Vec::new();
         if !missing.is_empty() {
-            parts.push(messages::missing_in_group(&missing));
+            parts.push(format!(
+                "{missing} is in the cluster but not in the inventory group"
+            ));
         }
         if !extra.is_empty() {
-            parts.push(messages::no_members(&extra));
+            parts.push(format!(
+                "{extra} is in the inventory group but not in the cluster"
+            ));
         }
-        parts.extend(self.strangers.iter().map(|why| messages::unknown_member(&why)));
+        parts.extend(
+            self.strangers
+                .iter()
+                .map(|why| format!("a member is not in the inventory ({why})")),
+        );
         (!parts.is_empty()).then(|| parts.join("; "))
     }
 }
@@ -490,7 +498,7 @@ pub(in crate::run) fn count_members(
             }
             // A member all the same, and nobody knows where: one that is away.
             Some(Value::Unknown(why)) => counted.strangers.push(why.to_string()),
-            _ => counted.strangers.push(messages::unnamed_node().to_owned()),
+            _ => counted.strangers.push("it has no host name".to_owned()),
         }
     }
     counted.named = counted.members.clone();

@@ -10,7 +10,6 @@ use crate::check::ServiceDefinition;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::RunFailureKind;
-use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::service::Presence;
@@ -56,8 +55,12 @@ impl Gate<'_, '_> {
                 // Check the budget last: in an outage, no server may be left that can report who is up.
                 let Some(running) = running else { continue };
                 if need.on_same_node || self.is_beyond(context, node, target).await? {
-                    let message = messages::still_needed(&dependent.name, &running, &target.service.name);
-                    let help = messages::stop_there_first(&dependent.name);
+                    let message = format!(
+                        "{dependent} is still running on {running} and needs {service}",
+                        dependent = dependent.name,
+                        service = target.service.name
+                    );
+                    let help = format!("stop {service} there first", service = dependent.name);
                     self.run.refuse(context, &dependent.name, message, Some(help))?;
                 }
             }

@@ -3,7 +3,6 @@
 use crate::evaluate::Reply;
 use crate::journal::EventKind;
 use crate::library::BEFORE_REBOOT_PROGRAM;
-use crate::messages;
 use crate::plan::INHIBITOR_PATIENCE;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
@@ -41,12 +40,12 @@ pub(in crate::run) async fn await_inhibitors(
         let listed = |kind| Vec::from_iter(output.lines().filter_map(|it| it.strip_prefix(kind))).join(", ");
         let (blocking, stopped) = (listed("inhibitor "), listed("stopped "));
         if !has_told && !stopped.is_empty() {
-            note(messages::boot_starts(&stopped));
+            note(format!("stopped now, but the reboot will start: {stopped}"));
         }
         let why = match (status, blocking.is_empty()) {
             (0, true) => return Ok(Look::Clear),
-            (_, false) => messages::reboot_blocked(node, &blocking),
-            (_, true) => messages::inhibitors_unread(node),
+            (_, false) => format!("a reboot of {node} is blocked by {blocking}"),
+            (_, true) => format!("cannot read which programs block a reboot of {node}"),
         };
         if Overrides(&run.options.overrides).allows(INHIBITED, Some(node)) {
             return Ok(Look::Final(why));
@@ -65,7 +64,14 @@ pub(in crate::run) async fn await_inhibitors(
     };
     let progress = Progress::new(run, &there, "nothing blocks the reboot", patience);
     match progress.until_clear(look).await? {
-        Some(why) => run.refuse(context, INHIBITED, why, Some(messages::see_inhibitors(node))),
+        Some(why) => run.refuse(
+            context,
+            INHIBITED,
+            why,
+            Some(format!(
+                "see `systemd-inhibit --list` on {node}; to reboot anyway, pass --override inhibited=WHY"
+            )),
+        ),
         None => Ok(()),
     }
 }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::Gate;
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
-use crate::messages;
 use crate::plan::{ServiceTarget, order_services};
 use crate::run::execution_context::{ExecutionContext, Interrupt, Started};
 use crate::run::overlap::NextWait;
@@ -159,11 +158,20 @@ impl Gate<'_, '_> {
             .watch()
             .after_change(context, started, Went::Badly)
             .await?;
-        let message = messages::down_after_losing(&target.name(), &node);
+        let message = format!(
+            "{service} is not running on {node} at the end of the `losing` block",
+            service = target.name()
+        );
         let help = match self.run.state.borrow().stopped.has_any_of(target, node) {
             _ if self.run.absence.has_begun.get() => format!("start {} on {node}", target.name()),
-            true => messages::start_inside_losing(&target.name()),
-            false => messages::start_and_resume(&target.name(), node),
+            true => format!(
+                "start it inside the block: start {service}",
+                service = target.name()
+            ),
+            false => format!(
+                "find out in the log of {node} why {service} is down, start it, then resume the run",
+                service = target.name()
+            ),
         };
         let log = Box::pin(self.read_log(context, target)).await;
         Err(context
@@ -217,7 +225,14 @@ impl Gate<'_, '_> {
             return Ok(());
         }
         let budget = self.ask_budget(context, node, target).await;
-        budget.map_err(|it| it.with_help(messages::over_budget_already(&target.name())))
+        budget.map_err(|it| {
+            it.with_help(format!(
+                "the command has already taken down more {service} members \
+            than the budget allows; check the cluster, and put the command inside `losing \
+            {service}`",
+                service = target.name()
+            ))
+        })
     }
 
     /// After a failure, the balancers tell whether the host has returned all the same.

@@ -1,10 +1,14 @@
 //! The words of a refusal by a budget.
 
+use std::fmt::Display;
+
 use super::count::Counted;
 use crate::check::ServiceDefinition;
 use crate::guard::{Budget, Loss};
 use crate::inventory::{NodeName, NodeSet};
 use crate::messages;
+
+const NONE_MAY_BE_LOST: &str = "no member is allowed to be down";
 
 /// The same without the node, so that `status` can list hosts together.
 pub(super) fn budget_summary(budget: &Budget, service: &ServiceDefinition, counted: &Counted) -> String {
@@ -27,17 +31,20 @@ impl Counted {
         loss: &Loss,
     ) -> String {
         if let Some(why) = &self.blind {
-            return messages::unknown_members(&service, &why);
+            return format!(
+                "cannot determine how many members of {service} are up, so it is not safe to take one \
+                 down: {why}"
+            );
         }
         // Inside `losing`, the node itself counts as down already.
         let by_run = match held.difference(&std::iter::once(node.clone()).collect()) {
             others if others.is_empty() => String::new(),
-            others => messages::away_by_run(&others),
+            others => format!("taken down by this run: {others}"),
         };
         let strangers = match self.strangers.len() {
             0 => String::new(),
-            1 => messages::stranger_away().to_owned(),
-            count => messages::strangers_away(&count),
+            1 => "1 member is not in the inventory, so it counts as down".to_owned(),
+            count => format!("{count} members are not in the inventory, so they count as down"),
         };
         let others = self
             .down
@@ -47,7 +54,7 @@ impl Counted {
         let down = if others.is_empty() {
             String::new()
         } else {
-            messages::away_members(&others)
+            format!("already down: {others}")
         };
         let away: Vec<String> = [by_run, down, strangers]
             .into_iter()
@@ -56,26 +63,36 @@ impl Counted {
         let away = if away.is_empty() {
             String::new()
         } else {
-            messages::away_already(&away.join("; "))
+            format!(" ({nodes})", nodes = away.join("; "))
         };
         let rule = match budget {
             Budget::Minority => messages::majority_must_stay(&loss.must_stay()),
-            Budget::None => messages::none_may_be_lost().to_owned(),
+            Budget::None => NONE_MAY_BE_LOST.to_owned(),
             // `--without` may have made it smaller.
-            Budget::Nodes(_) if loss.may_be_away == 0 => messages::none_may_be_lost().to_owned(),
-            Budget::Nodes(_) => messages::most_lost(&Budget::Nodes(loss.may_be_away as u32)),
-            other => messages::most_lost(&other),
+            Budget::Nodes(_) if loss.may_be_away == 0 => NONE_MAY_BE_LOST.to_owned(),
+            Budget::Nodes(_) => most_lost(&Budget::Nodes(loss.may_be_away as u32)),
+            other => most_lost(&other),
         };
         match budget {
             Budget::Domains(_, domain) => {
-                let left = messages::domains_missing(node, &service, &loss.away, domain);
+                let left = format!(
+                    "if {node} were taken down, {service} would have members down in {away} {domain}s",
+                    away = loss.away
+                );
                 format!("{left}; {rule}{away}")
             }
             _ => {
                 let stay = loss.members - loss.away.min(loss.members);
-                let left = messages::too_few_left(node, &stay, &loss.members, &service);
+                let left = format!(
+                    "taking {node} down would leave {stay} of {members} {service} members running",
+                    members = loss.members
+                );
                 format!("{left}; {rule}{away}")
             }
         }
     }
+}
+
+fn most_lost(budget: &dyn Display) -> String {
+    format!("at most {budget} may be down at a time")
 }

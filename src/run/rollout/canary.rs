@@ -10,7 +10,6 @@ use futures_util::stream::{self, StreamExt};
 
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::EventKind;
-use crate::messages;
 use crate::plan::OnStep;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
@@ -74,7 +73,10 @@ impl<'a> Canaries<'a> {
         if let Some((room, name)) = excess.into_iter().min().filter(|_| done.len() < 2) {
             run.record(EventKind::Note {
                 place: context.place(),
-                text: messages::keeps_half_up(&name, &room),
+                text: format!(
+                    "this would take more than half of `{name}` down at once, so one host goes \
+                    first, and then at most {room} at a time"
+                ),
             });
         }
         canaries.groups.retain(|it| it.hosts.len() > 1);

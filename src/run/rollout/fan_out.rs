@@ -112,7 +112,7 @@ impl Executor<'_> {
         }
         let nodes = selected.unwrap_or_default();
         if all.is_empty() && !on.or_none {
-            let message = messages::no_nodes();
+            let message = "the set of nodes is empty";
             let help = messages::allow_no_nodes();
             return Err(context.fail(RunFailureKind::Failed, message).with_help(help));
         }
@@ -250,7 +250,12 @@ impl Executor<'_> {
                 _ => return outcome,
             }
         }
-        let nobody = || context.fail(RunFailureKind::Unreachable, messages::none_answers(&nodes));
+        let nobody = || {
+            context.fail(
+                RunFailureKind::Unreachable,
+                format!("no answer from any of {nodes}"),
+            )
+        };
         Err(worst.map_or_else(nobody, |worst| Interrupt::RunFailure(Box::new(worst))))
     }
 
@@ -469,7 +474,7 @@ impl Executor<'_> {
                         (nodes.len() * hundredths as usize / 10_000).max(1)
                     }
                     other => {
-                        let message = messages::not_a_batch_size(&other);
+                        let message = format!("{other} is not a batch size: write a count or a percentage");
                         return Err(context.fail(RunFailureKind::Failed, message));
                     }
                 },

@@ -73,7 +73,10 @@ impl Executor<'_> {
         context: &ExecutionContext,
         nodes: &NodeSet,
     ) -> Result<(), Interrupt> {
-        let (message, help) = (messages::limit_skips_step(nodes), messages::widen_limit(nodes));
+        let (message, help) = (
+            messages::limit_skips_step(nodes),
+            format!("add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY"),
+        );
         self.refuse(context, LIMIT_SKIPS_STEP, message, Some(help))
     }
 
@@ -96,13 +99,25 @@ impl Executor<'_> {
             if !early.is_empty() && !self.is_dry_run() {
                 if self.plan.has_strict_order(&context.frame.module, fact, order.on) {
                     let (message, help) = (
-                        messages::done_too_early(&early, &fact.node),
-                        messages::change_last(&left, &fact.node),
+                        format!(
+                            "{early} now has the `{fact}` role, which should go last, but this host has \
+                             already been processed",
+                            fact = fact.node
+                        ),
+                        format!(
+                            "move the `{fact}` role to a host that has not been processed yet ({left}), or \
+                             continue with --override leader-done=WHY",
+                            fact = fact.node
+                        ),
                     );
                     let refused = self.refuse(context, LEADER_DONE, message.clone(), None);
                     refused.map_err(|_| context.fail(RunFailureKind::Failed, message).with_help(help))?;
                 } else if before != *holders {
-                    let what = messages::leads_early(&early, &fact.node);
+                    let what = format!(
+                        "{early} now has the `{fact}` role but has already been processed; the other hosts \
+                         will follow in the usual order",
+                        fact = fact.node
+                    );
                     self.record(EventKind::Branch {
                         place: context.place(),
                         what,
@@ -111,12 +126,19 @@ impl Executor<'_> {
             }
             let (waiting, skipped) = (holders.intersection(left), order.skipped.difference(holders));
             if !waiting.is_empty() && !skipped.is_empty() {
-                let message = messages::limit_breaks_order(&waiting, &fact.node, &skipped);
+                let message = format!(
+                    "{waiting} has the `{fact}` role and must go last, but --limit excludes {skipped}, \
+                     which must go before it",
+                    fact = fact.node
+                );
                 self.refuse(
                     context,
                     LIMIT_ORDER,
                     message,
-                    Some(messages::finish_others_first(&skipped)),
+                    Some(format!(
+                        "run the runbook on {skipped} first; if you already have, pass --override \
+                        limit-order=WHY"
+                    )),
                 )?;
             }
             let more = deferred.union(&waiting);
@@ -165,7 +187,11 @@ impl Executor<'_> {
                 Ok(Value::Nodes(nodes)) => break nodes,
                 Err(_) | Ok(_) if self.is_dry_run() && self.has_held_back() => break NodeSet::default(),
                 Err(Interrupt::RunFailure(mut failure)) if self.now() >= end => {
-                    failure.message = messages::unknown_order(&fact.node, &failure.message);
+                    failure.message = format!(
+                        "cannot put the nodes in order (`{fact} last`), because {why}",
+                        fact = fact.node,
+                        why = failure.message
+                    );
                     return Err(Interrupt::RunFailure(failure));
                 }
                 Err(_) => {

@@ -9,7 +9,6 @@ use crate::check::Origin;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace};
-use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::run::act::{Act, CompletionCheck};
 use crate::run::change::HostChange;
@@ -185,7 +184,10 @@ impl Services<'_, '_> {
         let help = "start these services by hand; to have a service restarted when a run fails, add `undo < start SERVICE >` after the step that stops it; to keep it stopped, add `leave SERVICE stopped \"why\"`";
         Err(Interrupt::RunFailure(Box::new(RunFailure {
             kind: RunFailureKind::Failed,
-            message: messages::left_stopped(&left.join(", ")),
+            message: format!(
+                "this run left services stopped: {services}",
+                services = left.join(", ")
+            ),
             help: Some(help.to_owned()),
             at,
             node: is_one.then_some(node),

@@ -197,7 +197,7 @@ impl Person for TerminalPerson {
                 return answer;
             }
             let then = match attempt == ATTEMPTS {
-                true => messages::counts_as(&format!("`{counts_as}`")),
+                true => format!("this counts as `{counts_as}`"),
                 false => "try again:".to_owned(),
             };
             let _ = writeln!(shown, "{}; {then}", messages::not_an_answer());
@@ -215,7 +215,7 @@ pub fn write_question(question: &Question, cluster: &str, resumes: bool) -> Stri
         .node
         .as_ref()
         .map_or_else(String::new, |node| format!("{node}: "));
-    let type_cluster = || messages::type_cluster(&format!("`{cluster}`"), &"`no`");
+    let type_cluster = || format!("type the cluster name (`{cluster}`) to continue, or `no` to stop: ");
     match question.kind {
         QuestionKind::Confirm => format!("{place}{text} [yes/no] "),
         QuestionKind::Manual if !resumes => {
@@ -232,7 +232,7 @@ pub fn write_question(question: &Question, cluster: &str, resumes: bool) -> Stri
         QuestionKind::Outage => format!("{place}outage: {text}\n{}", type_cluster()),
         QuestionKind::Irreversible => format!(
             "{place}{text}\n{}; {}",
-            messages::cannot_be_undone(),
+            "the next steps cannot be undone",
             type_cluster()
         ),
     }

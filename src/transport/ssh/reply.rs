@@ -89,11 +89,10 @@ impl Reply {
         }
         let (errors, output) = (self.errors.noise(), self.output.noise());
         let said = [&errors, &output].into_iter().find_map(|said| last_words(said));
-        let said = said.unwrap_or(messages::printed_nothing());
+        let said = said.unwrap_or("it printed nothing");
         let said: String = said.chars().take(LONGEST_LINE).collect();
         Err(Lost::NotRun(format!(
-            "{}: {said}",
-            messages::login_shell_ended(&status)
+            "the login shell ended with status {status} before the command started: {said}"
         )))
     }
 }
