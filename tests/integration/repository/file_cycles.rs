@@ -117,9 +117,15 @@ fn files_import_each_other_in_no_new_circle() {
         let module = name
             .trim_end_matches(".rs")
             .split('/')
-            .filter(|part| !["mod", "lib"].contains(part));
+            .filter(|part| *part != "mod");
         files.insert(module.map(str::to_owned).collect(), file);
     }
+    // Each crate imports the modules of those below it, so that `crate::check` means the same in all.
+    let root = File {
+        modules: files.keys().map(|module: &Module| module[0].clone()).collect(),
+        ..File::default()
+    };
+    files.insert(Module::new(), root);
     let mut graph: BTreeMap<Module, BTreeSet<Module>> = BTreeMap::new();
     for (module, file) in &files {
         let used = file.used.iter().filter_map(|path| resolve(&files, module, path));

@@ -1,4 +1,4 @@
-//! Which module may import which, and where outside libraries are used.
+//! Which module may import which. The compiler keeps the order of the crates; this keeps the order within each.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::support::{files_below, root};
 
 /// The modules from the ground up; each imports only those before it.
 const LAYERS: &str = "lazy_regex diagnostic messages inventory value syntax library shell guard check evaluate plan preview \
-    complete threads transport simulator lock journal report diff run listing rehearsal project driver lsp repl cli";
+    complete threads transport simulator lock journal run report diff listing rehearsal project driver lsp repl cli";
 
 /// Fails for each line of the product that has `pattern` in a file for which it `is_forbidden`.
 #[track_caller]
@@ -17,14 +17,14 @@ fn forbid(pattern: &str, is_forbidden: impl Fn(&str) -> bool) {
     static CODE: std::sync::LazyLock<BTreeMap<String, String>> = std::sync::LazyLock::new(product_code);
     let pattern = Regex::new(&format!(r"(^|[^A-Za-z0-9_:$])({pattern})")).expect("it is a pattern");
     let files = CODE.iter().filter(|(file, _)| is_forbidden(file));
-    let found = files.filter_map(|(file, text)| Some(format!("src/{file}: {}", &pattern.captures(text)?[2])));
+    let found = files.filter_map(|(file, text)| Some(format!("{file}: {}", &pattern.captures(text)?[2])));
     assert_eq!(found.collect::<Vec<_>>(), [""; 0]);
 }
 
 fn layer_of(file: &str) -> usize {
     let module = file.split(['/', '.']).next().unwrap_or_default();
-    let mut layers = LAYERS.split(' ').chain(["lib", "main"]);
-    layers
+    LAYERS
+        .split(' ')
         .position(|layer| layer == module)
         .expect("each module is in LAYERS")
 }
@@ -40,17 +40,9 @@ fn imports_go_downwards() {
 }
 
 #[test]
-fn outside_libraries_stay_home() {
-    for line in include_str!("../../data/library_homes.txt").lines() {
-        let (used, places) = line.split_once(" => ").expect("a pattern and its files");
-        forbid(used, |file| !places.split(' ').any(|place| file.contains(place)));
-    }
-}
-
-#[test]
-fn pure_modules_touch_nothing_outside() {
-    let outside = r"(std::(process|net|thread|env)|SystemTime|async)\b";
-    forbid(outside, |file| layer_of(file) < layer_of("threads"));
+fn a_run_reaches_the_world_only_through_its_interfaces() {
+    forbid("std::(fs|process|net)", |file| file.starts_with("run/"));
+    forbid("Instant::now", |file| !file.starts_with("transport/"));
 }
 
 /// `println!` panics once the terminal is gone; `say!` does not.
@@ -61,14 +53,14 @@ fn the_prompt_survives_its_terminal() {
 
 #[test]
 fn the_binary_embeds_no_test_data() {
-    forbid("tests/", |file| file != "library/samples.rs");
+    forbid("tests/", |file| file != "library/filters/samples.rs");
 }
 
 #[test]
 fn modules_are_described() {
     for (file, text) in sources(&["rs"]) {
         let is_top = matches!(file.split_once('/'), Some((_, "mod.rs")));
-        assert!(!is_top || text.starts_with("//!"), "src/{file} lacks a `//!`");
+        assert!(!is_top || text.starts_with("//!"), "{file} lacks a `//!`");
     }
 }
 

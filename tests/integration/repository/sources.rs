@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 
 use crate::support::{files_below, root};
 
-/// The files below `src/` with one of these endings, by their paths there.
+/// The files below `src/` with one of these endings, by their paths in their crates.
 pub fn sources(endings: &[&str]) -> BTreeMap<String, String> {
     let source = root().join("src");
     let files = files_below(&source).into_iter().filter_map(|path| {
-        let name = path.strip_prefix(&source).ok()?.to_str()?.to_owned();
+        let (_crate, name) = path.strip_prefix(&source).ok()?.to_str()?.split_once('/')?;
+        if name == "lib.rs" {
+            return None;
+        }
         let text = || std::fs::read_to_string(&path).expect("a source file is readable");
         endings
             .contains(&path.extension()?.to_str()?)
-            .then(|| (name, text()))
+            .then(|| (name.to_owned(), text()))
     });
     files.collect()
 }

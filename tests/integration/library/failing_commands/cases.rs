@@ -8,7 +8,7 @@
 //! | `== TITLE -- NAME` | begins a case for the commands whose title fits |
 //! | `= NAME`, `use NAME` | begins shared lines, and inserts them |
 //! | `value NAME TEXT` | what `$NAME` stands for in the command |
-//! | `run COMMAND` | how a program of `src/library/shell/` is called; its text is in `$program` |
+//! | `run COMMAND` | how a program of `src/language/library/programs/shell/` is called; its text is in `$program` |
 //! | `ok STATUS…`, `expect REGEX` | which results of such a program its caller accepts |
 //! | `absent PROGRAM…` | programs that the host lacks |
 //! | `file PATH`, `link PATH TARGET` | a file with the indented lines below, or a folder if the path ends with `/` |

@@ -1,7 +1,7 @@
 //! Finds the shell commands of modules and runbooks in their syntax trees, and fills in their values.
 //!
 //! A command's title is `MODULE.DEFINITION: TEXT`, as in `base.now: date +%s`. Those of a service have its action after
-//! the definition, and a program of `src/library/shell/` has the title `shell/NAME.sh`.
+//! the definition, and a program of `src/language/library/programs/shell/` has the title `shell/NAME.sh`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -64,7 +64,7 @@ pub fn of_library() -> Vec<ShellCommand> {
     let mut modules = Vec::from_iter(shipped.chain(read("scripts", "runbook")));
     // It needs real files and a real run; see `failing_programs.rs`.
     modules.retain(|(name, _)| name != "files");
-    let mut programs = BTreeMap::from_iter(read("src/library/shell", "sh"));
+    let mut programs = BTreeMap::from_iter(read("src/language/library/programs/shell", "sh"));
     // These are sent in one command.
     let background = programs.remove("programs").expect("it is in the repository");
     programs.insert(
@@ -248,7 +248,7 @@ impl Search {
             forms.push((format!("{title} with credentials"), wrapped));
             forms.push((title, plain));
         } else if let Some(action) = site.action {
-            let functions = fs::read_to_string(root().join("src/library/shell/unit.sh"));
+            let functions = fs::read_to_string(root().join("src/language/library/programs/shell/unit.sh"));
             let functions = Piece::Code(functions.expect("it is in the repository"));
             forms.push((title, [vec![functions], fill("action", action)].concat()));
         } else if forms.is_empty() {

@@ -1,0 +1,17 @@
+//! The shell programs that quorate itself sends to hosts, and the readers of what they print.
+
+mod daemon;
+mod host;
+mod lock;
+mod observer;
+mod unit;
+
+pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
+pub use host::{
+    AUTOMATIC_UPDATES_PROGRAM, BEFORE_REBOOT_PROGRAM, Difference, Differences, Excuse, Health, HostState,
+    READS_HOST, RestartedUnit,
+};
+pub use lock::{LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file};
+pub(crate) use observer::observer_word;
+pub use observer::{OBSERVER_MARK, Observation, observe, searches_processes};
+pub use unit::{SERVER_UNIT_PROGRAM, SURVEY_PROGRAM, UNIT_PROGRAM, UnitState};

@@ -1,8 +1,0 @@
-//! Questions to the operator.
-
-pub(super) mod decision;
-pub(super) mod notify;
-pub(super) mod person;
-pub(crate) mod resume_names;
-pub(super) mod secrets;
-pub(super) mod terminal;
