@@ -18,4 +18,6 @@ stage() {
 
 # In the background, programs ignore signals that some tests send.
 with_signals() { env --default-signal=HUP,INT,QUIT "$@"; }
-cargo_test() { with_signals cargo test --locked --no-fail-fast "$@"; }
+features=()
+tests/has-user-namespaces 2>/dev/null || features=(--features without-user-namespaces)
+cargo_test() { with_signals cargo test --locked --no-fail-fast "${features[@]}" "$@"; }

@@ -6,7 +6,6 @@ pub mod corpus;
 pub mod sshd;
 pub mod transfers;
 
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::sync::LazyLock;
@@ -134,25 +133,17 @@ pub fn path_without_ports() -> String {
     format!("{}:{path}", data("no_ports").display())
 }
 
-/// Whether a test must be skipped because this user may not mount in namespaces of their own, as on Ubuntu. It says so.
-pub fn lacks_user_namespaces() -> bool {
+/// Fails if this user may not mount in namespaces of their own, as on Ubuntu. `tests/all` then has such a test ignored.
+#[track_caller]
+pub fn require_user_namespaces() {
     static ARE_ALLOWED: LazyLock<bool> = LazyLock::new(|| {
-        let mut command = Command::new("unshare");
-        command.args(["--user", "--map-root-user", "--mount", "--net"]);
-        command.args(["mount", "-t", "tmpfs", "none", "/var/tmp"]);
-        command.finish().status.success()
+        let mut probe = Command::new(root().join("tests/has-user-namespaces"));
+        probe.finish().status.success()
     });
-    if !*ARE_ALLOWED {
-        say_skipped("it needs user namespaces");
-    }
-    !*ARE_ALLOWED
-}
-
-/// Unlike `eprintln!`, this is shown for a test that passes.
-pub fn say_skipped(reason: &str) {
-    let thread = std::thread::current();
-    let name = thread.name().unwrap_or("a test");
-    let _ = writeln!(std::io::stderr(), "skipped {name}: {reason}");
+    assert!(
+        *ARE_ALLOWED,
+        "this test needs user namespaces; `--features without-user-namespaces` ignores it"
+    );
 }
 
 /// Whether a case of an exhaustive sweep is tried. With a seed in `QUORATE_SAMPLE`, about one in four is.

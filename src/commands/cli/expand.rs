@@ -14,7 +14,7 @@ use crate::diagnostic::Problems;
 use crate::evaluate::Groups;
 use crate::inventory::describe_parts;
 use crate::journal::fingerprint;
-use crate::library::{DECLARED_MARK, Shipped};
+use crate::library::Shipped;
 use crate::listing::{ListingRequest, Pins, Script, Simulation, write_listing, write_plain};
 use crate::plan::resolve::Resolver;
 use crate::plan::{NodeLimit, checksum_files};
@@ -71,7 +71,9 @@ pub(super) fn checksums(project: &Project) -> BTreeMap<String, String> {
 /// The runbook and then its modules, without those that stand for the inventory's services.
 fn sources(project: &Project) -> impl Iterator<Item = (&str, &str)> {
     let files = project.sources().files().enumerate();
-    files.filter_map(|(index, file)| (index == 0 || !file.1.starts_with(DECLARED_MARK)).then_some(file))
+    files.filter_map(|(index, file)| {
+        (index == 0 || !file.0.starts_with(crate::diagnostic::GENERATED)).then_some(file)
+    })
 }
 
 fn own_sources(project: &Project) -> Vec<(String, String)> {

@@ -8,7 +8,7 @@ use std::collections::{HashMap, HashSet};
 use super::line::head_of;
 use super::version::Version;
 use crate::check::VerbDefinition;
-use crate::check::conventions::is_called_by_name;
+use crate::check::conventions::is_take_out_verb;
 use crate::syntax::{
     Block, CommandCall, Declaration, Expression, GuardCall, On, SimpleWord, Statement, Tree, Variable,
     VerbCall, find_all,
@@ -109,7 +109,7 @@ impl<'v> Usage<'v> {
                             protecting.link(name, verbs(verb));
                             protecting
                                 .roots
-                                .extend(is_called_by_name(name).then(|| name.clone()));
+                                .extend(is_take_out_verb(name).then(|| name.clone()));
                         }
                         _ => {}
                     },

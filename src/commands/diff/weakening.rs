@@ -7,7 +7,7 @@ use super::limits::{
 use super::line::{Line, head_of};
 use super::probes::{PROBE_CHANGED, PROBE_REMOVED, compare_probes, has_probe};
 use super::usage::Usage;
-use crate::check::conventions::is_called_by_name;
+use crate::check::conventions::is_take_out_verb;
 use crate::syntax::{
     Arguments, CommandCall, Declaration, Expression, Mode, On, ServiceAction, ServiceClause, SimpleWord,
     Statement, Tree, find_all,
@@ -86,7 +86,7 @@ fn loss(statement: &Statement) -> Option<&'static str> {
             Declaration::Service(_) => "A service was removed, with its budget and hooks.",
             Declaration::Promise { .. } => "Rehearsals no longer check this promise.",
             Declaration::Use { .. } => "A `use` was removed, so the module's rules may no longer apply.",
-            Declaration::Verb(verb) if is_called_by_name(&verb.name.node) => {
+            Declaration::Verb(verb) if is_take_out_verb(&verb.name.node) => {
                 "These steps no longer run before a host goes down."
             }
             _ => return None,

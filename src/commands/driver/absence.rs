@@ -7,7 +7,6 @@ use super::connection_options::open_runtime;
 use super::locking::open_seats;
 use super::signals::listen;
 use super::{ConnectionOptions, Interrupted, Setting};
-use crate::check::conventions::is_called_by_name;
 use crate::diagnostic::Span;
 use crate::inventory::Inventory;
 use crate::journal::{Event, RunFailure, RunFailureKind};
@@ -30,7 +29,7 @@ pub(crate) async fn read_absences(
 ) {
     let program = &plan.program;
     let has_systems = program.guarded_services().next().is_some()
-        || program.all_verbs().iter().any(|it| is_called_by_name(&it.name));
+        || program.all_verbs().iter().any(|verb| verb.takes_out());
     if plan.inventory.is_simulated || !(has_systems || plan.acting().is_some()) {
         return;
     }

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use super::item::{Content, Item};
 use super::line::Line;
 use super::variables::{Bindings, Variables};
-use crate::check::conventions::ON_FIRST_RETURN;
+use crate::check::conventions::Hook;
 use crate::check::{Origin, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::plan::resolve::{Part, Resolved, Role, Scope};
@@ -557,7 +557,7 @@ impl<'p> Walker<'p> {
                 "template" if is_of_files => self.write_template(scope, inner),
                 // A person who installs by hand remembers that.
                 "remember-packages" if is_of_files => Vec::new(),
-                _ if program.is_check_verb(verb, ON_FIRST_RETURN) => {
+                _ if program.is_check_verb(verb, Hook::FirstReturn) => {
                     self.titled("only for the first host", body)
                 }
                 _ => self.steps(body),

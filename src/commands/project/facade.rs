@@ -14,7 +14,6 @@ use crate::check::{Program, Reading, read_scripts};
 use crate::diagnostic::{Problem, Problems, SourceMap, Span, Style, render_json, render_problem};
 use crate::inventory::{Inventory, NodeSet};
 use crate::journal::RunFailure;
-use crate::library::is_in_works;
 use crate::plan::{Plan, PlanError, build_plan};
 use crate::report::RunError;
 use crate::run::RunEnvironment;
@@ -225,12 +224,7 @@ impl Project {
             ];
             let mut modules = loaded.modules.iter().filter(|it| it.is_declared());
             !codes.contains(&problem.code().as_str())
-                || !modules.any(|it| {
-                    problem
-                        .span()
-                        .and_then(|at| it.offset_of(at))
-                        .is_some_and(|at| is_in_works(&it.text, at))
-                })
+                || !modules.any(|module| problem.span().is_some_and(|at| module.is_in_guard(at)))
         });
         let is_sound = is_readable && self.reading.is_sound();
         if !is_readable {

@@ -7,7 +7,7 @@ use super::implied_verbs::is_wanted;
 use super::read::{in_any_case, read_text};
 use super::standard::StandardModule;
 use crate::check::conventions::IMPLIED_BY;
-use crate::check::{Module, Use, UseError, find_uses, is_setting_statement};
+use crate::check::{Module, ModuleKind, Use, UseError, find_uses, is_setting_statement};
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, nearest};
 use crate::inventory::DeclaredService;
 use crate::library::{declared_heading, stdlib, stdlib_names, write_declared_module};
@@ -157,7 +157,7 @@ pub(crate) fn load_script(
             text: text.into(),
             base,
             with: BTreeMap::new(),
-            is_built_in: false,
+            kind: ModuleKind::Own,
         });
         script.statements.extend(head);
         declared = None;
@@ -168,7 +168,7 @@ pub(crate) fn load_script(
         text: text.into(),
         base,
         with: BTreeMap::new(),
-        is_built_in: false,
+        kind: ModuleKind::Own,
     };
     Loaded {
         modules: loader.modules,
@@ -332,7 +332,7 @@ impl Loader<'_> {
             text,
             Path::new(""),
             BTreeMap::new(),
-            false,
+            ModuleKind::Declared,
         );
     }
 
@@ -340,7 +340,7 @@ impl Loader<'_> {
         let is_taken = self
             .modules
             .iter()
-            .any(|it| it.name == system || (it.name == "base" && !it.is_built_in));
+            .any(|it| it.name == system || (it.name == "base" && !it.is_built_in()));
         // A resume must send the same probes as its run did.
         let (resumed, file) = (&self.texts.resumed, format!("{STANDARD}/{system}.runbook"));
         if !is_taken && (resumed.is_empty() || resumed.iter().any(|(name, _)| *name == file)) {
@@ -355,7 +355,14 @@ impl Loader<'_> {
         let key = Key::Standard(name.to_owned());
         if self.enter(&key, name, at) {
             let text = module.load(&self.texts.resumed, self.sources, self.problems);
-            self.use_text((key, name), name, text, Path::new(STANDARD), with, true);
+            self.use_text(
+                (key, name),
+                name,
+                text,
+                Path::new(STANDARD),
+                with,
+                ModuleKind::Standard,
+            );
         }
     }
 
@@ -387,7 +394,7 @@ impl Loader<'_> {
                     crate::syntax::report_unread_blocks(&text, base, self.problems);
                 }
                 let text = (Arc::new(script), text.into(), base);
-                self.use_text((key, written), &stem, text, &folder, with, false);
+                self.use_text((key, written), &stem, text, &folder, with, ModuleKind::Own);
             }
             Err(error) => {
                 let why = match &error {
@@ -446,7 +453,7 @@ impl Loader<'_> {
         (script, text, base): (Arc<Script>, Arc<str>, u32),
         folder: &Path,
         with: BTreeMap<String, String>,
-        is_built_in: bool,
+        kind: ModuleKind,
     ) {
         self.path.push((entry.0.clone(), entry.1.to_owned()));
         self.follow_uses(&script, folder);
@@ -459,7 +466,7 @@ impl Loader<'_> {
             text,
             base,
             with,
-            is_built_in,
+            kind,
         });
     }
 }

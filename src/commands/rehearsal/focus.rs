@@ -9,6 +9,7 @@ use super::attempt::Attempt;
 use super::fault_plan::{Crossing, FaultKind, Point};
 use super::invariant::AFTERMATH;
 use super::scene::Scene;
+use crate::check::conventions::Hook;
 use crate::guard::Budget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::simulator::SimulatedCluster;
@@ -85,11 +86,7 @@ fn changes(baseline: &Attempt) -> impl Iterator<Item = &Point> {
 fn find_turns(baseline: &Attempt) -> Turns<'_> {
     let mut turns = Turns::new();
     // Keeping a host silenced depends on what else is going on.
-    for point in changes(baseline).filter(|it| {
-        !it.path
-            .parts()
-            .any(|it| it.starts_with(crate::check::conventions::ON_KEEP))
-    }) {
+    for point in changes(baseline).filter(|it| !it.path.hooks().contains(Hook::Keep)) {
         if let Some(host) = owner_of(point) {
             turns
                 .entry(host)

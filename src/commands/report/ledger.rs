@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
 use super::owing::{OwedLedger, Owing, StoppedLedger};
+use crate::check::conventions::Hook;
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
@@ -298,8 +299,7 @@ impl Ledger {
                 states: BTreeMap::new(),
                 started: NodeSet::default(),
                 told: NodeSet::default(),
-                runs_client: *mode == FanOut::Any
-                    || place.path.parts().any(crate::check::conventions::is_host_verb),
+                runs_client: *mode == FanOut::Any || place.path.hooks().any(Hook::only_silences_or_drains),
             }),
             EventKind::TokenTaken { node, .. } => {
                 let sets = self.sets.iter_mut();

@@ -1,6 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::check::conventions::ON_LEAVE_POOLS;
+use crate::check::conventions::Hook;
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Debt, DebtKind, EventKind, OwedCommand, RunFailure, StepPlace, StepResult};
@@ -276,11 +276,7 @@ impl Owing {
             if !matches!(open.debt.kind, DebtKind::Undo | DebtKind::Finally) {
                 continue;
             }
-            let is_return = open
-                .place
-                .path
-                .parts()
-                .any(|part| part.starts_with(ON_LEAVE_POOLS));
+            let is_return = open.place.path.hooks().contains(Hook::LeavePools);
             let mut owed = OwedLedger {
                 what: open.debt.kind.word().to_owned(),
                 span: open.place.span,

@@ -1,6 +1,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::check::conventions::{Hook, Hooks};
 use serde::{Deserialize, Serialize};
 
 /// Stands before the name of a node in hand.
@@ -111,9 +112,20 @@ impl StepPath {
             .any(|rest| rest.is_empty() || rest.starts_with(" ("))
     }
 
+    /// The hooks around the step, for a reader of events or requests. A run itself knows them without reading text.
+    pub fn hooks(&self) -> Hooks {
+        let mut hooks = Hooks::default();
+        for part in self.parts() {
+            if let Some(hook) = part.split(' ').next().and_then(Hook::named) {
+                hooks.insert(hook);
+            }
+        }
+        hooks
+    }
+
     /// Whether it belongs to the steps by which a host leaves, such as a drain. The host has not gone down yet.
     pub fn is_leaving(&self) -> bool {
-        self.parts().any(|part| part.starts_with("on-leave-")) && !self.is_cleanup()
+        self.hooks().any(Hook::leaves) && !self.is_cleanup()
     }
 
     /// Whether it belongs to a later attempt of a `retry`.

@@ -181,7 +181,7 @@ impl Walk<'_> {
                 summary.targets.insert(target.map_or(Target::AnyPath, target_of));
             }
             Origin::Standard(_) => {}
-            Origin::Runbook | Origin::Module => {
+            Origin::Runbook | Origin::Module | Origin::Declared(_) => {
                 let body = self.body_of(verb);
                 self.append(summary, &body);
             }

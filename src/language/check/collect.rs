@@ -2,9 +2,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::bypass::Bypasses;
-use super::conventions::OWN_UPGRADES;
 use super::conventions::names_leader;
 use super::conventions::{CHANGED, tests_changed};
+use super::conventions::{Hook, OWN_UPGRADES};
 use super::error::{EffectError, NameError, UseError};
 use super::findings::Findings;
 use super::hints::Hints;
@@ -87,7 +87,7 @@ pub(super) fn collect_declarations(
     inventory: &Inventory,
     findings: &mut Findings,
 ) -> Declared {
-    let own_files = modules.iter().chain([main]).filter(|it| !it.is_built_in);
+    let own_files = modules.iter().chain([main]).filter(|it| !it.is_built_in());
     let mut declared = Declared {
         hints: Hints(own_files.map(|it| (it.base, it.text.clone())).collect()),
         ..Declared::default()
@@ -137,7 +137,7 @@ fn give_way_to_inventory(declared: &mut Declared, modules: &[Module], main: &Mod
         .filter(is_taken)
         .collect();
     // Unless a condition asks for it, `changed` stays a word like any other. The lines of a session come later.
-    let mut own = modules.iter().chain([main]).filter(|it| !it.is_built_in);
+    let mut own = modules.iter().chain([main]).filter(|it| !it.is_built_in());
     if !main.text.is_empty() && !own.any(|it| tests_changed(&it.script)) {
         taken.push(CHANGED);
     }
@@ -342,7 +342,7 @@ fn declare_model(module: &Module, simulate: &Simulate, declared: &mut Declared, 
                 name: text,
                 module: module.name.clone(),
                 span: at,
-                is_built_in: module.is_built_in,
+                is_built_in: module.is_built_in(),
                 item: ModelDefinition {
                     pattern,
                     module: module.name.clone(),
@@ -408,6 +408,7 @@ fn define_verb(
         irreversible: false,
         undoes_with_caller: false,
         memberships: Vec::new(),
+        hook: Hook::named(&verb.name.node),
         done_when: None,
         stands_for: Vec::new(),
         uses_node: false,

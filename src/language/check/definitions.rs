@@ -338,7 +338,7 @@ impl Checker<'_, '_> {
             node: NodeInHand::Nowhere,
             definition: None,
         };
-        self.begin_body(&main.name, main.is_built_in, place);
+        self.begin_body(&main.name, main.is_built_in(), place);
         self.defaults(&declared.parameters);
         let mark = self.scope.mark();
         self.bind_given(&declared.parameters, extent.given());
@@ -502,7 +502,7 @@ fn describe(declared: &Declared, definition: Definition) -> Option<(&'static str
 
 /// Reports definitions of the script itself that nothing uses.
 pub(super) fn report_unused(main: &Module, declared: &Declared, learned: &Learned, findings: &mut Findings) {
-    if main.is_built_in || declares_only(&main.script) {
+    if main.is_built_in() || declares_only(&main.script) {
         return;
     }
     let index_of = |found: Found| match found {
@@ -514,7 +514,7 @@ pub(super) fn report_unused(main: &Module, declared: &Declared, learned: &Learne
             continue;
         };
         let (what, name, definition) = match &**declaration {
-            Declaration::Verb(verb) if super::conventions::is_called_by_name(&verb.name.node) => continue,
+            Declaration::Verb(verb) if super::conventions::is_take_out_verb(&verb.name.node) => continue,
             Declaration::Guard(guard)
                 if [
                     super::conventions::READY_TO_LEAVE,

@@ -30,13 +30,13 @@ pub(super) fn write_out<'m>(modules: &'m [Module], main: &'m Module) -> (Cow<'m,
     let names = Names::of(&all);
     let calls_quorum = |module: &&Module| {
         let calls = || find_all::<GuardCall>(&module.script.statements);
-        !module.is_built_in && calls().iter().any(|call| call.name.node == QUORUM)
+        !module.is_built_in() && calls().iter().any(|call| call.name.node == QUORUM)
     };
     let wants_quorum = !names.guards.contains(QUORUM) && all.iter().any(calls_quorum);
     let (mut modules, mut main) = (Cow::Borrowed(modules), Cow::Borrowed(main));
     for (index, module) in all.iter().enumerate() {
         let guard = wants_quorum.then(|| quorum_guard(module)).flatten();
-        if guard.is_none() && (module.is_built_in || !names.has_work_in(module)) {
+        if guard.is_none() && (module.is_built_in() || !names.has_work_in(module)) {
             continue;
         }
         let own = match index < modules.len() {

@@ -67,7 +67,7 @@ mod visibility;
 pub use error::UseError;
 pub(crate) use mode::named_argument;
 pub use model::ModelDefinition;
-pub use module::Module;
+pub use module::{Module, ModuleKind};
 pub use origin::Origin;
 pub use pattern::meet;
 pub use program::{
@@ -183,7 +183,7 @@ fn check_declared(
     if extent == Extent::Whole {
         lints::idle::report_idle_texts(&body, findings);
     }
-    for module in modules.iter().filter(|it| !it.is_built_in).chain([main]) {
+    for module in modules.iter().filter(|it| !it.is_built_in()).chain([main]) {
         lints::report_module(module, &declared, findings);
         note_doubts(&module.script.statements, &mut learned);
         let inline = lints::find_inline::<crate::syntax::CommandCall>(&module.script.statements);

@@ -19,8 +19,18 @@ pub struct Module {
     pub base: u32,
     /// Which group of the inventory stands for which group of the module (`use … with`).
     pub with: BTreeMap<String, String>,
-    /// Whether it is built in; nothing is reported as unused there.
-    pub is_built_in: bool,
+    pub kind: ModuleKind,
+}
+
+/// Who has written a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ModuleKind {
+    /// The user.
+    Own,
+    /// It comes with quorate.
+    Standard,
+    /// quorate, for a service that the inventory declares.
+    Declared,
 }
 
 impl Module {
@@ -40,9 +50,22 @@ impl Module {
         (offset < self.text.len()).then_some(offset)
     }
 
-    /// Whether quorate has written it for a service that the inventory declares.
+    /// Nothing is reported as unused in such a module.
+    pub fn is_built_in(&self) -> bool {
+        self.kind == ModuleKind::Standard
+    }
+
     pub fn is_declared(&self) -> bool {
-        self.text.starts_with(crate::library::DECLARED_MARK)
+        self.kind == ModuleKind::Declared
+    }
+
+    /// Whether a place lies in one of its guards.
+    pub fn is_in_guard(&self, at: Span) -> bool {
+        self.script.statements.iter().any(|statement| {
+            let is_guard = matches!(&statement.node,
+                Statement::Declaration(declaration) if matches!(**declaration, Declaration::Guard(_)));
+            is_guard && (statement.span.start..statement.span.end).contains(&at.start)
+        })
     }
 
     /// What is written at a place, if that is in this module.

@@ -1,5 +1,6 @@
 //! Whose text a statement is. Trust follows the file, never a name: anybody can call a runbook `etcd`.
 
+use super::module::ModuleKind;
 use super::program::Program;
 use crate::diagnostic::Span;
 use crate::syntax::{Template, TemplatePart};
@@ -11,6 +12,8 @@ pub enum Origin<'p> {
     Runbook,
     /// A module of the user's.
     Module,
+    /// The module of this name, for a service that the inventory declares. The operator has never seen its text.
+    Declared(&'p str),
     /// The module of this name that comes with quorate.
     Standard(&'p str),
 }
@@ -38,16 +41,19 @@ impl Program {
             let offset = at.start.checked_sub(module.base);
             offset.is_some_and(|it| (it as usize) < module.text.len())
         });
-        match holder {
-            Some(module) if module.is_built_in => Origin::Standard(&module.name),
-            Some(_) => Origin::Module,
-            None => Origin::Runbook,
+        let Some(module) = holder else {
+            return Origin::Runbook;
+        };
+        match module.kind {
+            ModuleKind::Own => Origin::Module,
+            ModuleKind::Standard => Origin::Standard(&module.name),
+            ModuleKind::Declared => Origin::Declared(&module.name),
         }
     }
 
     /// Whether the standard module of this name is loaded.
     pub fn loads_standard(&self, name: &str) -> bool {
-        self.written.iter().any(|it| it.is_built_in && it.name == name)
+        self.written.iter().any(|it| it.is_built_in() && it.name == name)
     }
 
     /// Whether a standard module wrote a command for its system. One that was passed in is the user's.

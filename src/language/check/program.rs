@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock, RwLock};
 use foldhash::HashMap;
 
 use super::bypass::Bypasses;
-use super::conventions::names_leader;
+use super::conventions::{Hook, names_leader};
 use super::model::ModelDefinition;
 use super::module::Module;
 use super::settings::Settings;
@@ -350,6 +350,8 @@ pub struct VerbDefinition {
     pub undoes_with_caller: bool,
     /// Which groups change by it.
     pub memberships: Vec<Membership>,
+    /// What it is for, if quorate itself calls it.
+    pub hook: Option<Hook>,
     /// What settles an unknown outcome of the commands in its body that do not say it themselves.
     pub done_when: Option<Spanned<Test>>,
     /// `stands for "pstorage rm-cs"`: plain commands that go round this verb.

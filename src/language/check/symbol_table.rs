@@ -77,7 +77,7 @@ impl<T> SymbolTable<T> {
             name: name.node.clone(),
             module: module.name.clone(),
             span: name.span,
-            is_built_in: module.is_built_in,
+            is_built_in: module.is_built_in(),
             item,
         });
         Ok(())

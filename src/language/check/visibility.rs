@@ -45,7 +45,7 @@ impl Visibility {
                 .entry(module.name.clone())
                 .or_default()
                 .extend(used);
-            if module.is_built_in || RUNBOOKS.iter().any(|runbook| *runbook.text == *module.text) {
+            if module.is_built_in() || RUNBOOKS.iter().any(|runbook| *runbook.text == *module.text) {
                 visibility.shipped.insert(module.name.clone());
             }
         }
@@ -67,13 +67,13 @@ impl Visibility {
             .chain(&inventory.system)
             .collect();
         let is_implied = |module: &str| {
-            let own = modules.iter().chain([main]).filter(|it| !it.is_built_in);
+            let own = modules.iter().chain([main]).filter(|it| !it.is_built_in());
             let mut called = own.flat_map(|it| called_words(&it.script));
             called.any(|word| IMPLIED_BY.iter().any(|it| it.0 == module && it.1.contains(&word)))
         };
         // Each module comes before those that use it.
         for module in modules.iter().chain([main]).rev() {
-            if !module.is_built_in
+            if !module.is_built_in()
                 || module.name == "files"
                 || wanted.contains(&module.name)
                 || !inventory.installation.has_suggested_systems

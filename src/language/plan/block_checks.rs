@@ -6,7 +6,7 @@ use super::build::Builder;
 use super::step::{OnStep, Step, StepKind};
 use super::watched::host_steps;
 use super::{Plan, leaving_verbs, steps_within};
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS};
+use crate::check::conventions::{Hook, ON_LEAVE_POOLS};
 use crate::check::{Effect, Program, ServiceDefinition, VerbDefinition};
 use crate::evaluate::describe;
 use crate::inventory::NodeSet;
@@ -17,7 +17,7 @@ impl Builder<'_> {
     pub(super) fn block_checks(&self, on: &OnStep) -> Vec<&Arc<VerbDefinition>> {
         let program = self.program;
         let mut verbs = program.all_verbs();
-        verbs.retain(|it| program.is_check_verb(it, ON_CHANGING_BLOCK));
+        verbs.retain(|it| program.is_check_verb(it, Hook::ChangingBlock));
         if self.taken_out.is_off {
             return Vec::new();
         }
@@ -83,7 +83,7 @@ impl OnStep {
     pub fn checked_groups<'p>(&self, plan: &'p Plan) -> Vec<&'p NodeSet> {
         let program = &plan.program;
         let services = self.body.iter().flat_map(|step| match &step.kind {
-            StepKind::Verb { verb, .. } if program.is_check_verb(verb, ON_CHANGING_BLOCK) => {
+            StepKind::Verb { verb, .. } if program.is_check_verb(verb, Hook::ChangingBlock) => {
                 services_of(program, verb)
             }
             _ => Vec::new(),

@@ -5,7 +5,7 @@ use super::PlanError;
 use super::step::{Hooks, OnStep, Plan, Step, StepId, StepKind};
 use super::take_out::{HostVerb, TakenOut};
 use crate::check::conventions::ON_KEEP_ALERTS;
-use crate::check::{ParameterDefinition, Program};
+use crate::check::{ParameterDefinition, Program, VerbDefinition};
 use crate::diagnostic::{Span, Spanned, nearest};
 use crate::evaluate::{Context, ExecutionTarget, Frame, Groups, Measured};
 use crate::inventory::Inventory;
@@ -267,16 +267,16 @@ impl Plan {
 
     /// The steps that keep a host silenced during a long step.
     pub fn renewals(&self) -> Vec<Step> {
-        self.calls_of(|name| name == ON_KEEP_ALERTS)
+        self.calls_of(|verb| verb.name == ON_KEEP_ALERTS)
     }
 
     /// The calls of the verbs with these names, in all modules.
-    pub fn calls_of(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Step> {
+    pub fn calls_of(&self, is_wanted: impl Fn(&VerbDefinition) -> bool) -> Vec<Step> {
         let verbs = self
             .program
             .all_verbs()
             .into_iter()
-            .filter(|it| is_wanted(&it.name));
+            .filter(|verb| is_wanted(verb));
         let calls = verbs.map(|verb| HostVerb {
             verb: verb.clone(),
             action: "losing",

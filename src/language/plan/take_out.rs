@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::service_target::service_key;
 use super::step::{Plan, Step, StepKind};
-use crate::check::conventions::is_called_by_name;
 use crate::check::{ServiceDefinition, VerbDefinition};
 use crate::inventory::NodeSet;
 use crate::syntax::{Arguments, Expression};
@@ -54,7 +53,7 @@ pub fn is_take_out(arguments: &Arguments) -> bool {
 pub fn leaving_verbs(steps: &[Step]) -> Vec<&Arc<VerbDefinition>> {
     let verbs = steps.iter().flat_map(|step| match &step.kind {
         StepKind::On(_) | StepKind::Losing(..) => Vec::new(),
-        StepKind::Verb { verb, .. } if is_called_by_name(&verb.name) => vec![verb],
+        StepKind::Verb { verb, .. } if verb.takes_out() => vec![verb],
         other => other.bodies().into_iter().flat_map(leaving_verbs).collect(),
     });
     verbs.collect()

@@ -4,7 +4,7 @@ use super::build::Builder;
 use super::step::{Hooks, OnStep, Step, StepKind, steps_within};
 use super::take_out::HostVerb;
 use super::{Plan, PlanError};
-use crate::check::conventions::{ON_FIRST_RETURN, ON_LEAVE_POOLS};
+use crate::check::conventions::{Hook, ON_LEAVE_POOLS};
 use crate::check::{Disruption, Program};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{Inventory, NodeSet};
@@ -114,7 +114,7 @@ impl Builder<'_> {
         let watches_first = |step: &Step| {
             matches!(&step.kind, StepKind::Losing(..))
                 && steps_within(std::slice::from_ref(step)).any(
-                    |it| matches!(&it.kind, StepKind::Verb { verb, .. } if program.is_check_verb(verb, ON_FIRST_RETURN)),
+                    |it| matches!(&it.kind, StepKind::Verb { verb, .. } if program.is_check_verb(verb, Hook::FirstReturn)),
                 )
         };
         if most.is_none() && !steps_within(&on.body).any(watches_first) {

@@ -6,7 +6,7 @@ use super::english::{English, as_clause};
 use super::items::{Cleanups, needs};
 use super::{Obstacles, PreviewItem, When};
 use crate::check::Origin;
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FIRST_RETURN, TIME_PASSES};
+use crate::check::conventions::{Hook, ON_CHANGING_BLOCK, TIME_PASSES};
 use crate::diagnostic::Spanned;
 use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
@@ -405,7 +405,7 @@ impl<'p> PreviewBuilder<'p> {
             {
                 self.copy(scope)
             }
-            (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, ON_FIRST_RETURN) => {
+            (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, Hook::FirstReturn) => {
                 let condition = match program.is_declared(&verb.module) {
                     true => ", if the block puts a change into effect",
                     false => "",

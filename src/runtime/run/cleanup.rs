@@ -9,7 +9,7 @@ use super::change::{HostChange, has_failed};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome, Undoing};
 use super::executor::Executor;
 use crate::check::Origin;
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FIRST_RETURN};
+use crate::check::conventions::{Hook, Hooks};
 use crate::diagnostic::text::replace_internal_names;
 use crate::journal::{
     BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
@@ -90,10 +90,9 @@ impl Cleanup {
         self.due == Due::AfterSuccess && !self.steps.iter().any(Step::acts)
     }
 
-    /// The parts of its path inside its host's block.
-    pub fn parts_in_block(&self) -> impl Iterator<Item = &str> {
-        let parts = self.context.path.parts().rev();
-        parts.take_while(|part| !part.starts_with('@'))
+    /// The hooks around it, inside its host's block.
+    pub fn hooks(&self) -> Hooks {
+        self.context.hooks_in_block
     }
 
     /// Whether it belongs to a `copy` or an `install`: the restore, or the step after which the host forgets the change.
@@ -102,9 +101,9 @@ impl Cleanup {
     }
 
     pub fn stage(&self, plan: &Plan) -> Stage {
-        if self.parts_in_block().any(|it| it.starts_with(ON_CHANGING_BLOCK)) {
+        if self.hooks().contains(Hook::ChangingBlock) {
             return match self.steps.first().map(|it| &it.kind) {
-                Some(StepKind::Verb { verb, .. }) if verb.name == ON_FIRST_RETURN => Stage::Watch,
+                Some(StepKind::Verb { verb, .. }) if verb.hook == Some(Hook::FirstReturn) => Stage::Watch,
                 _ => Stage::Check,
             };
         }
@@ -157,8 +156,7 @@ impl Executor<'_> {
             commands: Vec::new(),
         };
         // Nobody completes a check of quorate's own by hand.
-        let is_check =
-            !steps.iter().any(Step::acts) && context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
+        let is_check = !steps.iter().any(Step::acts) && context.hooks.contains(Hook::ChangingBlock);
         // Nor is a pending change forgotten by hand: the next run of the job does that.
         let is_forgetting =
             due == Due::AfterSuccess && self.plan.program.origin(context.span) == Origin::FILES;

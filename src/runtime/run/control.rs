@@ -8,7 +8,7 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::{RepeatedBlock, fails};
 use crate::check::Origin;
-use crate::check::conventions::ON_CHANGING_BLOCK;
+use crate::check::conventions::Hook;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind};
@@ -132,10 +132,7 @@ impl Executor<'_> {
     /// Whether a value may depend on a change that a dry run has skipped. The checks of a host are measured as it is.
     fn depends_on_skipped(&self, context: &ExecutionContext, written: &Written) -> bool {
         self.has_held_back()
-            && !context
-                .path
-                .parts()
-                .any(|part| part.starts_with(ON_CHANGING_BLOCK))
+            && !context.hooks.contains(Hook::ChangingBlock)
             && !self.is_known_in_dry_run(context, written)
     }
 

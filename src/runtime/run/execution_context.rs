@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::overlap::NextWait;
 use super::resume::opening_values::OpeningValue;
 use super::rollout::Turn;
+use crate::check::conventions::{Hook, Hooks};
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
@@ -63,7 +64,11 @@ pub(super) struct ExecutionContext {
     pub undo: Option<Undoing>,
     /// Whether nothing follows this statement in its host's block.
     pub is_last: bool,
-    /// Whether this is inside a hook of a service.
+    /// The verbs around this place that quorate itself has called.
+    pub hooks: Hooks,
+    /// Those of them that lie inside the block of the current host.
+    pub hooks_in_block: Hooks,
+    /// Whether this is inside a `before stop` or `after start` of a service.
     pub is_hook: bool,
     /// Whether a service was just stopped, and the cluster has yet to notice: that is waited for in any case.
     pub awaits_stop: bool,
@@ -217,6 +222,14 @@ impl ExecutionContext {
             Some(_) if self.is_hook || self.outage.is_some() => Vec::new(),
             Some(next) => Vec::from_iter(NextWait::of(next, &self.frame, self.as_root)),
         };
+    }
+
+    /// Notes that the body of a verb begins here.
+    pub fn enter_verb(&mut self, hook: Option<Hook>) {
+        if let Some(hook) = hook {
+            self.hooks.insert(hook);
+            self.hooks_in_block.insert(hook);
+        }
     }
 
     /// The same place, further down.

@@ -11,7 +11,7 @@ use super::executor::Executor;
 use super::gate::inhibitors::await_inhibitors;
 use super::progress::Progress;
 use super::watch::{Change, Changed, Went};
-use crate::check::conventions::ON_LEAVE_ALERTS;
+use crate::check::conventions::Hook;
 use crate::evaluate::{Ask, Reply};
 use crate::inventory::{LEAVING, NodeName};
 use crate::journal::RunFailureKind;
@@ -102,7 +102,10 @@ impl Executor<'_> {
         if !is_take_out(services) {
             return outcome;
         }
-        if leaving_verbs(body).iter().any(|it| it.name == ON_LEAVE_ALERTS) {
+        if leaving_verbs(body)
+            .iter()
+            .any(|it| it.hook == Some(Hook::LeaveAlerts))
+        {
             self.silenced_hosts().await.remove(&node);
         }
         let back = Return {

@@ -9,7 +9,7 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::RepeatedBlock;
 use super::way_back::WayBack;
-use crate::check::conventions::{ON_KEEP, ON_LEAVE_ALERTS, is_called_by_name};
+use crate::check::conventions::Hook;
 use crate::check::{Membership, Origin, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
@@ -37,7 +37,7 @@ impl Executor<'_> {
         }
         // The end of such a verb would return a host that stays out.
         let is_absent = |node| self.gate().absent().hosts().contains(node);
-        if is_called_by_name(&verb.name) && context.node().is_some_and(is_absent) {
+        if verb.takes_out() && context.node().is_some_and(is_absent) {
             return Ok(Value::text(""));
         }
         let watch = self.watch();
@@ -45,8 +45,8 @@ impl Executor<'_> {
             return Ok(Value::text(""));
         }
         // Their steps depend on each other's results, which a dry run lacks.
-        if self.has_held_back() && is_called_by_name(&verb.name) {
-            if !verb.name.starts_with(ON_KEEP) {
+        if self.has_held_back() && verb.takes_out() {
+            if verb.hook != Some(Hook::Keep) {
                 self.record(EventKind::HeldBack {
                     place: context.place(),
                     what: verb.summary(),
@@ -78,6 +78,7 @@ impl Executor<'_> {
         }
         let mut inner = context.clone();
         inner.frame = context.frame.calling(&verb.module);
+        inner.enter_verb(verb.hook);
         for (name, value) in bound {
             let value = WayBack(self).argument(context, verb, &name).unwrap_or(value);
             if let Value::Secret(secret) = &value {
@@ -134,7 +135,7 @@ impl Executor<'_> {
                 watch.note_passed(context, verb, node);
             }
             if let Some(node) = context.node()
-                && verb.name == ON_LEAVE_ALERTS
+                && verb.hook == Some(Hook::LeaveAlerts)
                 && !self.has_cleaned_up(context)
             {
                 self.silenced_hosts().await.insert(node.clone());

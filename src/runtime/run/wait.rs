@@ -11,7 +11,7 @@ use super::executor::Executor;
 use super::overlap::{NextWait, WaitKey};
 use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
-use crate::check::conventions::ON_FIRST_RETURN;
+use crate::check::conventions::Hook;
 use crate::check::conventions::is_pause;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, QUIET_WAIT, RunFailureKind};
@@ -62,7 +62,7 @@ impl Executor<'_> {
         let written = describe_test(&test.node);
         let unit = awaited_unit(&written);
         let what = unit.map_or(written.clone(), |it| format!("{it} is active"));
-        let is_watch = context.path.parts().any(|it| it.starts_with(ON_FIRST_RETURN));
+        let is_watch = context.hooks.contains(Hook::FirstReturn);
         let is_added = (unit.is_some() || self.plan.program.declared_at(context.span).is_some()) && !is_watch;
         let change = HostChange::of(self, context).filter(|_| is_added && !needed.is_zero());
         if change.as_ref().is_some_and(|it| it.has_held(&what)) {

@@ -1,5 +1,6 @@
 //! The standard modules and the shipped runbooks.
 
+mod declared;
 mod facts;
 mod failing_commands;
 mod failing_programs;

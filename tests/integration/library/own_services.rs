@@ -8,7 +8,7 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::{Finish, PROGRAM, data, lacks_user_namespaces, program};
+use crate::support::{Finish, PROGRAM, data, program, require_user_namespaces};
 
 const GROUPS: &str = "name = 'own'\n[groups]\nweb = 'w[1-8]'\nservers = 's[1-3]'\nother = 'o[1-12]'\n";
 const SYSTEMD: &str = "systemd_nodes = '@web,@servers,@other'\n[systems.systemd]\n";
@@ -409,10 +409,9 @@ fn try_shop(runbook: &str, keys: &str, fault: &str) -> (Option<i32>, String, Str
 }
 
 #[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn host_that_stops_working_stays_out_and_ends_the_run() {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let try_row = |host: &str, fault: &str| {
         let keys =
             format!("works = 'shop works{host}'\nleave = 'shop leave{host}'\nback = 'shop back{host}'");
@@ -438,10 +437,9 @@ fn host_that_stops_working_stays_out_and_ends_the_run() {
 }
 
 #[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn any_change_that_breaks_a_service_reaches_one_working_host() {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let try_row = |step: &str, fault: &str| {
         let runbook = format!("on all_nodes in parallel < {step} >");
         let (code, files, output) = try_shop(&runbook, "works = 'shop works'", fault);

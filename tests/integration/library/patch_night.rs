@@ -234,9 +234,6 @@ fn no_budget_is_ever_exceeded() {
 /// Each of the four systems alone needs about 25 rounds, and each shares hosts with the next.
 #[test]
 fn overlapping_systems_of_300_hosts_end_near_their_bound() {
-    if !crate::support::is_sampled("300 hosts") {
-        return crate::support::say_skipped("it is not in the sample");
-    }
     let budgets = [
         (hosts("h", 1..=50), 2),
         (hosts("h", 31..=130), 4),

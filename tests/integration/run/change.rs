@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::pty::Terminal;
 use crate::support::{
-    PROGRAM, data, is_sampled, is_thinly_sampled, lacks_user_namespaces, path_without_ports,
+    PROGRAM, data, is_sampled, is_thinly_sampled, path_without_ports, require_user_namespaces,
 };
 
 const CHANGES: [&str; 4] = ["copy", "template", "command", "both"];
@@ -360,10 +360,9 @@ fn rows() -> Vec<Row> {
 }
 
 #[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn host_ends_wholly_new_or_wholly_old() {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let mut wrong = Vec::new();
     // A row mostly waits.
     for batch in rows().chunks(24) {

@@ -5,7 +5,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
 
-use crate::support::{Finish, PROGRAM, data, is_sampled, lacks_user_namespaces};
+use crate::support::{Finish, PROGRAM, data, is_sampled, require_user_namespaces};
 
 const UNKNOWN_COMMAND: &str = "run \"deploy\"";
 const WAYS_DOWN: [&str; 6] = [
@@ -138,10 +138,9 @@ fn rows() -> Vec<Row> {
 }
 
 #[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn no_way_down_exceeds_the_budget_or_succeeds_with_a_unit_that_is_not_well() {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let only = std::env::var("QUORATE_ROWS").unwrap_or_default();
     let mut rows = rows();
     rows.retain(|row| {

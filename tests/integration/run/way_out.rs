@@ -2,12 +2,10 @@
 
 use std::process::{Command, Stdio};
 
-use crate::support::{Finish, PROGRAM, data, lacks_user_namespaces};
+use crate::support::{Finish, PROGRAM, data, require_user_namespaces};
 
 fn tell(story: &str) {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let folder = tempfile::tempdir().expect("there is a temporary folder");
     let output = Command::new("unshare")
         .args(["--user", "--map-root-user", "--mount", "--net"])
@@ -29,6 +27,7 @@ fn tell(story: &str) {
 macro_rules! stories {
     ($($name:ident)*) => {$(
         #[test]
+        #[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
         fn $name() {
             tell(stringify!($name));
         }

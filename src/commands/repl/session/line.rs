@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::DoneKind;
 use super::declared::Declared;
-use crate::check::{KnownValue, Module, Program, check_next_line};
+use crate::check::{KnownValue, Module, ModuleKind, Program, check_next_line};
 use crate::complete::holds_secret;
 use crate::diagnostic::{Problems, SourceMap, Span, Spanned, Style, render_problem};
 use crate::inventory::Inventory;
@@ -326,7 +326,7 @@ impl Background {
                 text: whole.into(),
                 base,
                 with: BTreeMap::new(),
-                is_built_in: false,
+                kind: ModuleKind::Own,
             }
         };
         main.name.clear();

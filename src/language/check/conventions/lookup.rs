@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    BY_HAND, CHANGED, ON_CHANGING_BLOCK, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, PASSES_CHECKS,
-    READY_TO_LEAVE, WATCH, WORKS,
+    BY_HAND, CHANGED, Hook, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, PASSES_CHECKS, READY_TO_LEAVE,
+    WATCH, WORKS,
 };
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
@@ -158,18 +158,20 @@ impl Program {
         !self.origin(at).works_for_a_system() && self.declared_at(at).is_none()
     }
 
-    /// The module of a service of the inventory, if this place is in its text. The operator has never seen that text.
+    /// The module of a service of the inventory, if this place is in its text.
     pub fn declared_at(&self, at: Span) -> Option<&str> {
-        let mut modules = self.written.iter();
-        let module = modules.find(|it| it.is_declared() && it.offset_of(at).is_some());
-        module.map(|it| it.name.as_str())
+        match self.origin(at) {
+            Origin::Declared(module) => Some(module),
+            _ => None,
+        }
     }
 
-    /// Whether this is the verb of that name in a module that checks changing blocks.
-    pub fn is_check_verb(&self, verb: &VerbDefinition, name: &str) -> bool {
-        let checks_blocks =
-            |it: &&Arc<VerbDefinition>| it.module == verb.module && it.name == ON_CHANGING_BLOCK;
-        verb.name == name && self.all_verbs().iter().any(checks_blocks)
+    /// Whether a verb is this hook, in a module that checks changing blocks.
+    pub fn is_check_verb(&self, verb: &VerbDefinition, hook: Hook) -> bool {
+        let checks_blocks = |other: &&Arc<VerbDefinition>| {
+            other.module == verb.module && other.hook == Some(Hook::ChangingBlock)
+        };
+        verb.hook == Some(hook) && self.all_verbs().iter().any(checks_blocks)
     }
 
     /// Whether a parameter declares a service for one run. A runbook that uses it has its own meaning for it.
@@ -215,6 +217,11 @@ impl Program {
 }
 
 impl VerbDefinition {
+    /// Whether it is part of taking a host out.
+    pub fn takes_out(&self) -> bool {
+        self.hook.is_some_and(Hook::takes_out)
+    }
+
     /// Its name, and the first sentence of its comment.
     pub fn summary(&self) -> String {
         let doc = self.doc.as_deref().unwrap_or_default().replace('\n', " ");

@@ -1,6 +1,9 @@
 //! The names to which quorate gives a meaning in any module.
 
+mod hook;
 mod lookup;
+
+pub use hook::{Hook, Hooks};
 
 use crate::syntax::{Declaration, Expression, GuardCall, Script, Statement, Test, VerbCall, find_all};
 
@@ -107,17 +110,9 @@ pub fn is_pause(test: &Test) -> bool {
     matches!(test, Test::Guard(call) if call.name.node.rsplit('.').next() == Some(TIME_PASSES))
 }
 
-pub fn is_called_by_name(verb: &str) -> bool {
-    [ON_LEAVE, ON_HAND_OVER, ON_KEEP]
-        .iter()
-        .any(|it| verb.starts_with(it))
-}
-
-/// Whether a part of a step's path is the call of a verb that silences or drains a host.
-pub fn is_host_verb(part: &str) -> bool {
-    part.split(' ')
-        .next()
-        .is_some_and(|name| [ON_LEAVE_ALERTS, ON_LEAVE_POOLS].contains(&name) || name.starts_with(ON_KEEP))
+/// Whether a verb of this name is part of taking a host out.
+pub fn is_take_out_verb(name: &str) -> bool {
+    Hook::named(name).is_some_and(Hook::takes_out)
 }
 
 /// Whether a module declares this name for quorate to call, and not for runbooks.
@@ -130,14 +125,12 @@ pub fn is_for_quorate(name: &str) -> bool {
         DETECTED_SETTINGS,
         READY_TO_LEAVE,
         MAY_STAY_OUT,
-        ON_CHANGING_BLOCK,
-        ON_FAILING_HOST,
-        ON_FIRST_RETURN,
-        ON_PUT_BACK,
         TIME_PASSES,
     ];
-    let prefixes = [ON_LEAVE, ON_HAND_OVER, ON_KEEP, BY_HAND, "simulated-", "detect-"];
-    names.contains(&name) || prefixes.iter().any(|it| name.starts_with(it))
+    let prefixes = [BY_HAND, "simulated-", "detect-"];
+    Hook::named(name).is_some()
+        || names.contains(&name)
+        || prefixes.iter().any(|prefix| name.starts_with(prefix))
 }
 
 /// The names of the verbs and guards that a script calls.

@@ -268,7 +268,7 @@ impl Reader<'_> {
         let mut setting = Setting {
             module: self.module.name.clone(),
             name: name.to_owned(),
-            simulates_default: self.module.is_built_in || kind == Type::Command,
+            simulates_default: self.module.is_built_in() || kind == Type::Command,
             kind,
             about: Some(about.to_owned()),
             span: at,

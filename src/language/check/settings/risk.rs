@@ -210,7 +210,7 @@ impl Reader<'_> {
                 compiled: Arc::default(),
             };
             // Standard modules pass this test when they are checked as files.
-            if !self.module.is_built_in
+            if !self.module.is_built_in()
                 && let Err(error) = pattern.regex()
             {
                 return Err(SettingError::declaration(error.to_string(), item.span));

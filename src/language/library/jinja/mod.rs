@@ -23,11 +23,12 @@ mod tests;
 mod variables;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use typed_arena::Arena;
 
 use super::LocalFiles;
-use crate::inventory::{Inventory, NodeName, NodeSet};
+use crate::inventory::{Inventory, NodeName, NodeSet, Typed, VariableFile};
 use data::{Data, View};
 pub use facts::{FACTS_COMMAND, Facts, HostFacts};
 use fault::{Fault, FaultKind};
@@ -180,4 +181,25 @@ pub fn expand_variable(inventory: &Inventory, node: &NodeName, name: &str) -> Re
         return Err("it needs facts".to_owned());
     }
     text.map_err(|fault| fault.why)
+}
+
+/// Renders a template that comes with quorate. The values are never read as Jinja2.
+pub(super) fn render_own<'n>(template: &str, values: impl Iterator<Item = (&'n str, Typed)>) -> String {
+    let sources = Sources {
+        inventory: &Inventory::default(),
+        node: &NodeName::from("localhost"),
+        values: &[],
+        facts: &Facts::new(),
+    };
+    let mut variables = Variables::new(sources);
+    variables.files.push(Arc::new(VariableFile {
+        values: values.map(|(name, value)| (name.to_owned(), value)).collect(),
+        ..VariableFile::default()
+    }));
+    let texts = Arena::new();
+    let templates = Arena::new();
+    let renderer = Renderer::new(variables, &super::NoFiles, Vec::new(), &texts, &templates);
+    renderer
+        .render_file("", template)
+        .expect("each branch of it is tested")
 }

@@ -8,7 +8,7 @@ mod stdlib;
 pub use contents::ModuleEntry;
 pub use contents::list_module;
 pub(crate) use declared::write_not_failed;
-pub use declared::{DECLARED_MARK, declared_heading, is_in_works, write_declared_module, write_with_host};
+pub use declared::{declared_heading, write_declared_module, write_with_host};
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub use stdlib::is_private_name;
 pub(crate) use stdlib::modules_declaring;

@@ -1,7 +1,7 @@
 //! Silences and drains a host that is recorded as out, apart from the steps of the run. The record gets the way back.
 
 use super::returns::{Returns, blocks_in};
-use crate::check::conventions::{ON_LEAVE_ALERTS, ON_LEAVE_POOLS};
+use crate::check::conventions::Hook;
 use crate::inventory::{Absence, NodeName};
 use crate::plan::{ServiceTarget, Step, StepKind};
 use crate::run::cleanup::Cleanups;
@@ -64,11 +64,11 @@ async fn find_calls(run: &Executor<'_>, node: &NodeName) -> Vec<Step> {
         ));
         pools.clear();
     }
-    let mut drains = run.plan.calls_of(|name| name == ON_LEAVE_POOLS);
+    let mut drains = run.plan.calls_of(|verb| verb.hook == Some(Hook::LeavePools));
     drains.retain(|call| {
         matches!(&call.kind, StepKind::Verb { verb, .. } if pools.iter().any(|pool| pool.service.module == verb.module))
     });
-    let mut calls = run.plan.calls_of(|name| name == ON_LEAVE_ALERTS);
+    let mut calls = run.plan.calls_of(|verb| verb.hook == Some(Hook::LeaveAlerts));
     calls.extend(drains);
     calls
 }

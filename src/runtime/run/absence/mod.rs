@@ -29,7 +29,7 @@ use super::gate::overrides::TAKEN_OUT;
 use super::progress::{Look, Progress};
 use super::watch::{Baseline, BlockEnd, Change, Changed, Went};
 use crate::check::VerbDefinition;
-use crate::check::conventions::{ON_LEAVE_POOLS, ON_PUT_BACK, is_called_by_name};
+use crate::check::conventions::{Hook, ON_LEAVE_POOLS, ON_PUT_BACK};
 use crate::inventory::{Absence, AbsenceCommand, LEAVING, NodeName, OUT, UNKNOWN};
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::RestartedUnit;
@@ -263,8 +263,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
 
     /// Calls the `on-put-back` verbs among these steps.
     async fn end_what_is_left(&self, steps: &[Step]) -> Result<(), Interrupt> {
-        let is_return =
-            |step: &&Step| matches!(&step.kind, StepKind::Verb { verb, .. } if verb.name == ON_PUT_BACK);
+        let is_return = |step: &&Step| matches!(&step.kind, StepKind::Verb { verb, .. } if verb.hook == Some(Hook::PutBack));
         for (number, step) in steps_within(steps).filter(is_return).enumerate() {
             let there = self.context.further(&format!("{ON_PUT_BACK} {number}"));
             self.run.scoped(there, std::slice::from_ref(step)).await?;
@@ -310,7 +309,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
     async fn come_back(&self, returns: &Returns) -> StepOutcome {
         let (run, context, node) = (self.run, self.context, &self.node);
         // The run that finds the host well may take none out itself.
-        let calls = run.plan.calls_of(is_called_by_name);
+        let calls = run.plan.calls_of(VerbDefinition::takes_out);
         let mut blocks = blocks_of(run.plan);
         blocks.extend(blocks_in(&calls));
         let mut owed = Vec::new();
@@ -354,7 +353,7 @@ impl<'c, 'w> AbsenceRun<'c, 'w> {
         if self.record().is_some_and(|it| it.is_of_run()) {
             watch.end_block(context, BlockEnd::Absence).await?;
         }
-        let mut by_modules = run.plan.calls_of(|name| name == ON_PUT_BACK);
+        let mut by_modules = run.plan.calls_of(|verb| verb.hook == Some(Hook::PutBack));
         if !returns.lacks_blocks {
             // A stored block would also undo what an operator has done in a pool since. Only `put-back` may do that.
             let is_unasked = run.environment.patience.is_some() && returns.as_root;

@@ -11,7 +11,7 @@ use futures_util::stream::{self, StreamExt};
 use super::aside;
 use super::returns::{Block, Returns, StoredBlock, blocks_of};
 use super::state::HostWork;
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_LEAVE_POOLS, is_called_by_name};
+use crate::check::conventions::{Hook, ON_LEAVE_POOLS};
 use crate::inventory::{Absence, LEAVING, NodeName, NodeSet, OUT, PAUSED, Standing};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::lock::AbsenceBoard;
@@ -126,7 +126,7 @@ impl Records<'_, '_> {
         };
         // After a failure, these have either run, so that the block starts over, or kept the record.
         let undoes = |it: &Cleanup| it.due != Due::AfterSuccess && it.steps.iter().any(Step::acts);
-        let is_leaving = context.path.parts().any(is_called_by_name);
+        let is_leaving = context.hooks.any(Hook::takes_out);
         if is_leaving && self.0.is_history(context) && cleanups.borrow().iter().any(undoes) {
             self.0.out.replayed.borrow_mut().insert(node.clone());
         }
@@ -306,7 +306,7 @@ impl Records<'_, '_> {
 
     /// The members that worked before a block are in doubt until they pass its check, which a kill may cut short.
     pub fn begin_check(&self, context: &ExecutionContext) -> OpenCheck {
-        let is_check = context.path.parts().any(|it| it.starts_with(ON_CHANGING_BLOCK));
+        let is_check = context.hooks.contains(Hook::ChangingBlock);
         let Some(node) = context.node().filter(|_| is_check) else {
             return OpenCheck::default();
         };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::check::conventions::{ON_LEAVE_POOLS, is_called_by_name};
+use crate::check::conventions::{Hook, ON_LEAVE_POOLS};
 use crate::evaluate::Frame;
 use crate::inventory::Absence;
 use crate::library::HostState;
@@ -72,7 +72,7 @@ pub(super) fn blocks_in(steps: &[Step]) -> Vec<Block<'_>> {
         let StepKind::Verb { verb, body, .. } = &step.kind else {
             continue;
         };
-        let own = steps_within(body).filter(|_| is_called_by_name(&verb.name));
+        let own = steps_within(body).filter(|_| verb.takes_out());
         let own = own.filter_map(|step| match &step.kind {
             StepKind::Finally(steps) => Some((step, steps, Due::Always)),
             StepKind::Undo(_, steps) if !steps.is_empty() => Some((step, steps, Due::AfterSuccess)),
@@ -157,6 +157,7 @@ impl StoredBlock {
     pub fn context(&self, block: &Block<'_>, host: &ExecutionContext) -> ExecutionContext {
         let name = self.verb.rsplit('.').next().unwrap_or_default();
         let mut context = host.further(name).further(&format!("finally ({})", self.number));
+        context.enter_verb(Hook::named(name));
         let fresh = Frame::fresh(&self.module, host.frame.place.clone());
         let variables = self.variables.iter();
         context.frame = variables.fold(fresh, |frame, (name, value)| frame.with(name, value.value()));

@@ -2,7 +2,7 @@
 
 use super::HostChange;
 use crate::check::Origin;
-use crate::check::conventions::{ON_CHANGING_BLOCK, is_called_by_name};
+use crate::check::conventions::Hook;
 use crate::guard::Budget;
 use crate::plan::resolve::{Part, Resolved, When};
 use crate::plan::{OnStep, ServiceTarget, Step, StepKind, steps_within};
@@ -131,8 +131,8 @@ impl HostChange<'_, '_> {
         for Resolved { step, scope, parts } in steps {
             match &step.kind {
                 StepKind::Undo(..) | StepKind::Finally(_) => continue,
-                StepKind::Verb { verb, .. } if verb.name == ON_CHANGING_BLOCK => continue,
-                StepKind::Verb { verb, .. } if is_called_by_name(&verb.name) => {
+                StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock) => continue,
+                StepKind::Verb { verb, .. } if verb.takes_out() => {
                     loss.is_prepared = true;
                     continue;
                 }

@@ -6,7 +6,7 @@ use super::HostChange;
 use super::pending::{Effect, PendingChange, any_counts, is_forgetting};
 use super::pools::Return;
 use crate::check::Origin;
-use crate::check::conventions::{ON_CHANGING_BLOCK, is_called_by_name};
+use crate::check::conventions::Hook;
 use crate::plan::{ServiceTarget, StepId};
 use crate::run::act::{Act, CompletionCheck};
 use crate::run::cleanup::Cleanup;
@@ -117,7 +117,7 @@ impl HostChange<'_, '_> {
     pub fn note(&self, act: &Act, has_succeeded: bool) {
         let context = self.context;
         let program = &self.run.plan.program;
-        let is_added = |part: &str| is_called_by_name(part) || part.starts_with(ON_CHANGING_BLOCK);
+        let is_added = |hook: Hook| hook.takes_out() || hook == Hook::ChangingBlock;
         let is_copy = program.origin(context.span) == Origin::FILES;
         if is_copy && is_forgetting(context) {
             return;
@@ -126,7 +126,7 @@ impl HostChange<'_, '_> {
             self.log().note_copy(context, has_succeeded);
         }
         if context.is_hook
-            || context.path.parts().any(is_added)
+            || context.hooks.any(is_added)
             || StepPath::is_repair(context.path.as_str())
             || context.undo.is_some_and(|it| it.is_repetition)
         {

@@ -27,7 +27,7 @@ use super::cleanup::{Cleanup, Cleanups, Lasting, Stage, take_lasting};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::watch::BlockEnd;
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FAILING_HOST};
+use crate::check::conventions::Hook;
 use crate::inventory::NodeName;
 use crate::journal::{RunFailureKind, RunHistory};
 use crate::plan::{OnStep, Step};
@@ -97,7 +97,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if run.resume.past().is_some_and(is_resumed) && !run.is_history(context) {
             return;
         }
-        let is_check = |it: &mut Cleanup| it.parts_in_block().any(|it| it.starts_with(ON_CHANGING_BLOCK));
+        let is_check = |cleanup: &mut Cleanup| cleanup.hooks().contains(Hook::ChangingBlock);
         for check in cleanups.borrow_mut().extract_if(.., is_check) {
             run.settle_cleanup(&check);
         }
@@ -110,11 +110,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if self.log().pending.iter().any(|change| change.has_earlier) {
             return;
         }
-        let is_excused = |check: &Cleanup| {
-            check
-                .parts_in_block()
-                .any(|part| part.starts_with(ON_FAILING_HOST))
-        };
+        let is_excused = |check: &Cleanup| check.hooks().contains(Hook::FailingHost);
         cleanups.borrow_mut().retain(|check| !is_excused(check));
     }
 

@@ -6,7 +6,7 @@ use futures_util::{StreamExt, stream};
 
 use super::admit::certain_steps;
 use crate::check::Origin;
-use crate::check::conventions::ON_CHANGING_BLOCK;
+use crate::check::conventions::Hook;
 use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
@@ -73,7 +73,7 @@ impl<'s> Survey<'s, '_> {
     fn steps(&self) -> Vec<&'s Step> {
         let may_end = |step: &&Step| {
             let mut inner = steps_within(std::slice::from_ref(*step));
-            !matches!(&step.kind, StepKind::Verb { verb, .. } if verb.name == ON_CHANGING_BLOCK)
+            !matches!(&step.kind, StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock))
                 && inner.any(|it| {
                     matches!(
                         it.kind,
@@ -182,7 +182,7 @@ impl<'s> Survey<'s, '_> {
             && !self.run.has_held_back()
             && !others
                 .filter(
-                    |it| !matches!(&it.kind, StepKind::Verb { verb, .. } if verb.name == ON_CHANGING_BLOCK),
+                    |it| !matches!(&it.kind, StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock)),
                 )
                 .any(|it| steps_within(std::slice::from_ref(it)).any(makes_files));
         for step in steps {

@@ -10,7 +10,7 @@ use foldhash::quality::FixedState;
 
 use super::canary::room_in;
 use crate::check::VerbDefinition;
-use crate::check::conventions::{ON_HAND_OVER, ON_LEAVE_HOST};
+use crate::check::conventions::{Hook, ON_HAND_OVER};
 use crate::evaluate::{Context, Mask, Stop};
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::{ServiceTarget, Step, StepKind, steps_within};
@@ -164,7 +164,7 @@ impl Executor<'_> {
         let kinds: BTreeMap<NodeName, Kind> =
             nodes.iter().map(|node| (node.clone(), kind_of(node))).collect();
         let guarding_hosts = steps_within(body).filter_map(|step| match &step.kind {
-            StepKind::Verb { verb, .. } if verb.name == ON_LEAVE_HOST => Some(verb.clone()),
+            StepKind::Verb { verb, .. } if verb.hook == Some(Hook::LeaveHost) => Some(verb.clone()),
             _ => None,
         });
         let host_verbs = Vec::from_iter(guarding_hosts);

@@ -9,7 +9,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::canary::Canaries;
 use super::node_order::NodeOrder;
 use crate::check::Origin;
-use crate::check::conventions::ON_CHANGING_BLOCK;
+use crate::check::conventions::Hook;
 use crate::evaluate::{Ask, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
@@ -184,7 +184,7 @@ impl Executor<'_> {
     /// Says what is not done because the limit leaves out all nodes of an `on`: what follows may rely on it.
     fn pass_over_body(&self, context: &ExecutionContext, body: &[Step], left_out: &NodeSet) {
         let written = body.iter().filter_map(|step| match &step.kind {
-            StepKind::Verb { verb, .. } if verb.name == ON_CHANGING_BLOCK => None,
+            StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock) => None,
             StepKind::Losing(services, inner) if is_take_out(services) => inner.last(),
             _ => Some(step),
         });

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use crate::check::conventions::Hooks;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, StepResult};
@@ -21,6 +22,7 @@ impl Executor<'_> {
     ) -> (StepResult, StepOutcome) {
         let mut inner = context.clone();
         inner.path = context.path.on(node.as_str());
+        inner.hooks_in_block = Hooks::default();
         let there = inner.clone();
         self.resume.note_progress(&inner.path);
         if let Some(value) = self.take_cached(&mut inner) {

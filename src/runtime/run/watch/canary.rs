@@ -6,7 +6,7 @@ use super::Watch;
 use super::passes::Trial;
 use super::watched::Watched;
 use crate::check::VerbDefinition;
-use crate::check::conventions::{ON_CHANGING_BLOCK, ON_FAILING_HOST, ON_FIRST_RETURN};
+use crate::check::conventions::Hook;
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::{OnStep, ServiceTarget, StepId};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
@@ -51,32 +51,29 @@ impl Watch<'_> {
     pub fn skips(&self, context: &ExecutionContext, verb: &VerbDefinition) -> bool {
         let program = &self.plan.program;
         // A pool can spare one host, and a runbook may drain it with a file that makes it fail its checks.
-        if program.is_check_verb(verb, ON_CHANGING_BLOCK) {
+        if program.is_check_verb(verb, Hook::ChangingBlock) {
             return context.turn.is_only_host
                 && !context.turn.activates
                 && !program.is_declared(&verb.module);
         }
-        if !program.is_check_verb(verb, ON_FIRST_RETURN) {
+        if !program.is_check_verb(verb, Hook::FirstReturn) {
             return false;
         }
         // A declared service has not read a file that was only copied.
         let is_unaffected = !context.turn.activates
             && program.is_declared(&verb.module)
-            && context
-                .path
-                .parts()
-                .any(|part| part.starts_with(ON_CHANGING_BLOCK));
+            && context.hooks.contains(Hook::ChangingBlock);
         is_unaffected || context.undo.is_some() || self.has_passed_watch(verb)
     }
 
     pub fn note_passed(&self, context: &ExecutionContext, verb: &VerbDefinition, node: &NodeName) {
         let program = &self.plan.program;
         // A host that this run has drained fails the checks of its balancers on purpose.
-        if program.is_check_verb(verb, ON_FAILING_HOST) && context.taken_out.is_empty() {
+        if program.is_check_verb(verb, Hook::FailingHost) && context.taken_out.is_empty() {
             self.record(node).was_failing = true;
         }
         // Somebody may have rolled a resumed host back by hand.
-        if program.is_check_verb(verb, ON_FIRST_RETURN)
+        if program.is_check_verb(verb, Hook::FirstReturn)
             && !context.turn.is_resumed
             && !self.has_passed_watch(verb)
         {

@@ -14,7 +14,7 @@ mod sandbox;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
-use crate::support::lacks_user_namespaces;
+use crate::support::require_user_namespaces;
 use cases::{Case, Tolerance, fits};
 use commands::ShellCommand;
 use sandbox::{Failure, Outcome, Sandbox};
@@ -174,10 +174,9 @@ fn try_all(trials: Vec<Trial<'_>>) -> Findings {
 }
 
 #[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn no_command_hides_a_failing_program() {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let (commands, cases, tolerances) = (
         commands::of_library(),
         cases::read_all(),
@@ -220,10 +219,9 @@ fn no_command_hides_a_failing_program() {
 }
 
 #[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn each_way_to_hide_a_failure_is_found() {
-    if lacks_user_namespaces() {
-        return;
-    }
+    require_user_namespaces();
     let hiding = [
         r#"run "first | second""#,
         r#"run "first; second""#,
