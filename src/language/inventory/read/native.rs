@@ -1,6 +1,7 @@
 //! Reads `cluster.toml`.
 
 mod environment;
+mod fields;
 mod groups;
 mod lock;
 mod services;
@@ -12,6 +13,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use miette::{NamedSource, SourceSpan};
+use serde::Deserialize;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -19,26 +21,35 @@ use super::Surroundings;
 use crate::diagnostic::nearest;
 use crate::inventory::{ALL_NODES, Inventory, InventoryError, MEMBER_NAME, Node, NodeName, NodeSet};
 use crate::messages;
+use fields::{Section, Text, Texts};
 use variables::SetLayer;
 
-/// Keys at the top of the file.
-const TOP_KEYS: [&str; 15] = [
-    "name",
-    "system",
-    "variables",
-    "environment",
-    "groups",
-    "nodes",
-    "lock",
-    "notify",
-    "hosts",
-    "become",
-    "systems",
-    "services",
-    "secrets",
-    "ignore-units",
-    "reboot-limit",
-];
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+#[expect(dead_code, reason = "a section is named here so that its key is known")]
+struct Top {
+    name: Option<Text>,
+    system: Option<Text>,
+    variables: Option<Section>,
+    environment: Option<Section>,
+    groups: Option<Section>,
+    nodes: Option<Section>,
+    lock: Option<Section>,
+    notify: Option<Section>,
+    hosts: Option<Text>,
+    r#become: Option<Spanned<systems::Become>>,
+    systems: Option<Section>,
+    services: Option<Section>,
+    secrets: Option<Texts>,
+    ignore_units: Option<Texts>,
+    reboot_limit: Option<Text>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NotifyTable {
+    command: Option<Text>,
+}
 
 /// Keys of a node with a meaning of their own; every other one is a variable.
 const NODE_KEYS: [&str; 2] = ["address", "aliases"];
@@ -62,35 +73,18 @@ pub(super) fn read_native(
         at: span(error.span().unwrap_or(0..0)),
     })?;
     let top = whole.get_ref();
-    for key in top.keys() {
-        if !TOP_KEYS.contains(&key.get_ref().as_ref()) {
-            return Err(file.unknown_key(key, "an inventory", &TOP_KEYS));
-        }
-    }
-    let Some(cluster) = top.get("name") else {
+    let mut fields: Top = file.read_fields(top, "an inventory")?;
+    let Some(cluster) = fields.name.take() else {
         return Err(InventoryError::NoName {
             file: file.source.clone(),
             at: (0, text.find('\n').unwrap_or(text.len())).into(),
         });
     };
-    let cluster = file.text_of(cluster, "`name`")?;
-    let system = top
-        .get("system")
-        .map(|value| file.text_of(value, "`system`"))
-        .transpose()?;
-    let hosts_file = top
-        .get("hosts")
-        .map(|value| file.text_of(value, "`hosts`"))
-        .transpose()?;
-    let hosts_file = hosts_file.map(|path| file.beside(path));
+    let hosts_file = fields.hosts.as_ref().map(|path| file.beside(&path.text));
     let mut imported = hosts_file.as_deref().map(import).transpose()?.unwrap_or_default();
     let (mut nodes, of_nodes) = file.read_nodes(top)?;
-    if let Some(value) = top.get("secrets") {
-        let names = file.texts_of(value, "`secrets`")?.into_iter();
-        imported
-            .secret_marks
-            .0
-            .extend(names.map(|(name, _)| name.to_owned()));
+    if let Some(names) = fields.secrets.take() {
+        imported.secret_marks.0.extend(names.into_strings());
     }
     for mut node in imported.nodes {
         if let Some(own) = nodes.remove(&node.name) {
@@ -126,7 +120,7 @@ pub(super) fn read_native(
     let all = nodes.keys().cloned().collect();
     services::read_services(&file, top, (&all, &mut groups), &mut installation.services)?;
     let hosts = systems::Hosts { all, groups: &groups };
-    file.read_installation(top, &hosts, &mut installation)?;
+    file.read_installation(top, &fields, &hosts, &mut installation)?;
     for given in installation
         .systems
         .values()
@@ -138,11 +132,11 @@ pub(super) fn read_native(
                 .extend(alias.filter(|alias| alias != node.name.as_str() && !node.aliases.contains(alias)));
         }
     }
-    let system = system.or(imported.system.as_deref());
+    let system = fields.system.map(|system| system.text).or(imported.system);
     let nodes = nodes.into_values().collect();
     let lock = file.read_lock(top)?;
     let notify = file.read_notify(top)?;
-    let built = Inventory::build(cluster, system, nodes, groups, variables);
+    let built = Inventory::build(&cluster.text, system.as_deref(), nodes, groups, variables);
     let mut inventory = built.map_err(|error| file.point_out(error))?;
     inventory.installation = installation;
     inventory.imported = hosts_file;
@@ -178,6 +172,15 @@ impl<'a> File<'a> {
         source.place(at.start, at.len()).refuse(why, "")
     }
 
+    fn refuse(&self, at: Range<usize>, why: &str) -> InventoryError {
+        InventoryError::Refused {
+            why: why.to_owned(),
+            help: None,
+            file: self.source.clone(),
+            at: span(at),
+        }
+    }
+
     /// The table under a key at the top, if it is there.
     fn table<'t>(&self, top: &'t DeTable<'a>, key: &str) -> Result<Option<&'t DeTable<'a>>, InventoryError> {
         let Some(value) = top.get(key) else {
@@ -191,14 +194,11 @@ impl<'a> File<'a> {
 
     /// Reads which command hears how runs go.
     fn read_notify(&self, top: &DeTable<'a>) -> Result<Option<String>, InventoryError> {
-        let mut command = None;
-        for (key, value) in self.table(top, "notify")?.into_iter().flatten() {
-            match key.get_ref().as_ref() {
-                "command" => command = Some(self.text_of(value, "`command`")?.to_owned()),
-                _ => return Err(self.unknown_key(key, "`notify`", &["command"])),
-            }
-        }
-        Ok(command)
+        let Some(table) = self.table(top, "notify")? else {
+            return Ok(None);
+        };
+        let notify: NotifyTable = self.read_fields(table, "`notify`")?;
+        Ok(notify.command.map(|command| command.text))
     }
 
     /// Reads the nodes, and the variables of each entry.
@@ -269,10 +269,7 @@ impl<'a> File<'a> {
             }
             match name {
                 "address" => node.address = Some(self.text_of(value, &what)?.to_owned()),
-                "aliases" => {
-                    let texts = self.texts_of(value, &what)?;
-                    node.aliases = texts.into_iter().map(|(text, _)| text.to_owned()).collect();
-                }
+                "aliases" => node.aliases = self.read_texts(value, &what)?.into_strings().collect(),
                 // With a text it is a variable like any other.
                 "environment" if value.get_ref().is_table() => {
                     let table = value.get_ref().as_table();
@@ -341,23 +338,6 @@ impl<'a> File<'a> {
     fn text_of<'v>(&self, value: &'v Value<'a>, what: &str) -> Result<&'v str, InventoryError> {
         let text = value.get_ref().as_str();
         text.ok_or_else(|| self.wrong_value(value, what, "text in quotes"))
-    }
-
-    /// One text or several, each with its place.
-    fn texts_of<'v>(
-        &self,
-        value: &'v Value<'a>,
-        what: &str,
-    ) -> Result<Vec<(&'v str, Range<usize>)>, InventoryError> {
-        if let Some(text) = value.get_ref().as_str() {
-            return Ok(vec![(text, value.span())]);
-        }
-        let Some(list) = value.get_ref().as_array() else {
-            return Err(self.wrong_value(value, what, messages::text_or_texts()));
-        };
-        list.iter()
-            .map(|value| Ok((self.text_of(value, what)?, value.span())))
-            .collect()
     }
 
     /// A text, number or yes-or-no, as text.
@@ -561,7 +541,7 @@ aliases = ["n3.example"]
             (
                 "name = 'a'\n[lock]\nkey = 'x'",
                 "`certificate` and `key` must be set together",
-                "key",
+                "'x'",
             ),
             (
                 "name = 'a'\n[environment]\nA-B = 'x'",

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use toml::de::DeTable;
 
+use super::fields::Text;
 use super::{File, span};
 use crate::inventory::{InventoryError, Node, NodeName, NodeSet};
 
@@ -69,7 +70,7 @@ impl Groups<'_, '_> {
         let mut whole = NodeSet::default();
         let what = format!("group `{name}`");
         let value = &self.table[name];
-        for (text, at) in self.file.texts_of(value, &what)? {
+        for Text { text, at } in self.file.read_texts(value, &what)?.items {
             // What goes wrong in an inner group is told in place of "there is no such group".
             let failed = RefCell::new(None);
             let look_up = |inner: &str| {
@@ -81,7 +82,7 @@ impl Groups<'_, '_> {
                     .map_err(|error| failed.replace(Some(error)))
                     .ok()
             };
-            let set = self.file.expand(text, at.clone(), &look_up);
+            let set = self.file.expand(&text, at.clone(), &look_up);
             if let Some(error) = failed.take() {
                 return Err(error);
             }
@@ -92,7 +93,7 @@ impl Groups<'_, '_> {
             };
             if let Some(group) = set.iter().find(is_group) {
                 return Err(InventoryError::WrittenSet {
-                    text: text.to_owned(),
+                    text,
                     why: format!("`{group}` is a group; to include it in another group, write `@{group}`"),
                     file: self.file.source.clone(),
                     at: span(at),

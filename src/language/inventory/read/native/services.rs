@@ -2,23 +2,40 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
+use std::time::Duration;
 
+use serde::Deserialize;
+use toml::Spanned;
 use toml::de::DeTable;
 
-use super::{File, Value};
+use super::File;
+use super::fields::{Text, Texts};
 use crate::inventory::{ALL_NODES, DeclaredService, InventoryError, NodeSet, read_declared_command};
 use crate::lazy_regex::LazyRegex;
 
-const KEYS: [&str; 8] = [
-    "on",
-    "unit",
-    "works",
-    "may-lose",
-    "leave",
-    "back",
-    "watch",
-    "start-limit",
-];
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+struct ServiceTable {
+    on: Option<Texts>,
+    unit: Option<Text>,
+    works: Option<Text>,
+    may_lose: Option<Spanned<Budget>>,
+    leave: Option<Text>,
+    back: Option<Text>,
+    watch: Option<Text>,
+    start_limit: Option<Text>,
+}
+
+#[derive(Deserialize)]
+#[serde(
+    untagged,
+    expecting = "a number of hosts, a share such as \"25%\", or \"a minority\""
+)]
+enum Budget {
+    Count(i64),
+    Words(String),
+}
+
 /// In seconds.
 const TIMES: RangeInclusive<u64> = 1..=24 * 3600;
 
@@ -47,29 +64,25 @@ pub(super) fn read_services<'a>(
             );
             return Err(file.refuse(key.span(), &why));
         }
-        if let Some(unknown) = table.keys().find(|it| !KEYS.contains(&it.get_ref().as_ref())) {
-            return Err(file.unknown_key(unknown, "a service", &KEYS));
-        }
+        let written: ServiceTable = file.read_fields(table, "a service")?;
         let lacks = |what: &str| file.refuse(key.span(), &format!("[services.{name}] needs {what}"));
-        let on = table
-            .get("on")
-            .ok_or_else(|| lacks("`on`, the group of its hosts"))?;
-        let command = |key: &str| table.get(key).map(|it| read_command(file, key, it)).transpose();
-        let time = |key: &str| table.get(key).map(|it| read_time(file, key, it)).transpose();
+        let on = written.on.ok_or_else(|| lacks("`on`, the group of its hosts"))?;
+        let command = |key, text: Option<Text>| text.map(|text| read_command(file, key, text)).transpose();
+        let time = |key, text: Option<Text>| text.map(|text| read_time(file, key, text)).transpose();
         let group = read_group(file, name, on, all, groups)?;
         let service = DeclaredService {
             name: name.to_owned(),
             group: group.clone(),
-            unit: table.get("unit").map(|it| read_unit(file, it)).transpose()?,
-            works: command("works")?,
-            may_lose: read_budget(file, table.get("may-lose"), groups[&group].len())?,
-            pool: match (command("leave")?, command("back")?) {
+            unit: written.unit.map(|unit| read_unit(file, unit)).transpose()?,
+            works: command("works", written.works)?,
+            may_lose: read_budget(file, written.may_lose, groups[&group].len())?,
+            pool: match (command("leave", written.leave)?, command("back", written.back)?) {
                 (Some(_), None) => return Err(lacks("`back`, the command that undoes `leave`")),
                 (None, Some(_)) => return Err(lacks("`leave`, the command that `back` undoes")),
                 (leave, back) => leave.zip(back),
             },
-            watch: time("watch")?,
-            start_limit: time("start-limit")?,
+            watch: time("watch", written.watch)?,
+            start_limit: time("start-limit", written.start_limit)?,
         };
         if service.unit.is_none() && service.works.is_none() {
             return Err(lacks("`works` or `unit`, to tell whether a member is up"));
@@ -80,10 +93,10 @@ pub(super) fn read_services<'a>(
     Ok(())
 }
 
-fn read_group<'a>(
-    file: &File<'a>,
+fn read_group(
+    file: &File<'_>,
     service: &str,
-    on: &Value<'a>,
+    on: Texts,
     all: &NodeSet,
     groups: &mut BTreeMap<String, NodeSet>,
 ) -> Result<String, InventoryError> {
@@ -91,8 +104,8 @@ fn read_group<'a>(
         None if [ALL_NODES, "all"].contains(&name) => Some(all.clone()),
         group => group.cloned(),
     };
-    let (texts, mut nodes) = (file.texts_of(on, "`on`")?, NodeSet::default());
-    for (text, at) in &texts {
+    let mut nodes = NodeSet::default();
+    for Text { text, at } in &on.items {
         let named = match find(text) {
             Some(group) => group,
             None => file.expand(text, at.clone(), &find)?,
@@ -106,9 +119,9 @@ fn read_group<'a>(
         nodes.insert_all(&named);
     }
     if nodes.is_empty() {
-        return Err(file.refuse(on.span(), "`on` names no host"));
+        return Err(file.refuse(on.at, "`on` names no host"));
     }
-    if let [(group, _)] = texts[..]
+    if let [Text { text: group, .. }] = &on.items[..]
         && groups.contains_key(group)
         && NAME.is_match(group)
     {
@@ -122,28 +135,29 @@ fn read_group<'a>(
     Ok(group)
 }
 
-fn read_unit<'a>(file: &File<'a>, value: &Value<'a>) -> Result<String, InventoryError> {
-    let unit = file.text_of(value, "`unit`")?;
-    if !UNIT.is_match(unit) {
-        return Err(file.refuse(value.span(), "`unit` must be the name of one systemd unit"));
+fn read_unit(file: &File<'_>, unit: Text) -> Result<String, InventoryError> {
+    if !UNIT.is_match(&unit.text) {
+        return Err(file.refuse(unit.at, "`unit` must be the name of one systemd unit"));
     }
-    Ok(unit.trim_end_matches(".service").to_owned())
+    Ok(unit.text.trim_end_matches(".service").to_owned())
 }
 
-fn read_command<'a>(file: &File<'a>, key: &str, value: &Value<'a>) -> Result<String, InventoryError> {
-    let text = file.text_of(value, &format!("`{key}`"))?;
-    read_declared_command(key, text).map_err(|why| file.refuse(value.span(), &why))
+fn read_command(file: &File<'_>, key: &str, command: Text) -> Result<String, InventoryError> {
+    read_declared_command(key, &command.text).map_err(|why| file.refuse(command.at, &why))
 }
 
-fn read_budget<'a>(
-    file: &File<'a>,
-    value: Option<&Value<'a>>,
+fn read_budget(
+    file: &File<'_>,
+    value: Option<Spanned<Budget>>,
     size: usize,
 ) -> Result<String, InventoryError> {
     let Some(value) = value else {
         return Ok("1 node".to_owned());
     };
-    let text = file.scalar_of(value, "`may-lose`")?;
+    let text = match value.get_ref() {
+        Budget::Count(count) => count.to_string(),
+        Budget::Words(words) => words.clone(),
+    };
     let Some(found) = BUDGET.captures(text.trim()) else {
         let why = "`may-lose` must be a number of hosts, a share such as \"25%\", or \"a minority\"";
         return Err(file.refuse(value.span(), why));
@@ -160,16 +174,9 @@ fn read_budget<'a>(
     })
 }
 
-fn read_time<'a>(
-    file: &File<'a>,
-    key: &str,
-    value: &Value<'a>,
-) -> Result<std::time::Duration, InventoryError> {
-    let time = file.duration_of(value, &format!("`{key}`"), TIMES)?;
-    time.ok_or_else(|| {
-        file.refuse(
-            value.span(),
-            &format!("`{key}` must be a duration from \"1s\" to \"24h\""),
-        )
+fn read_time(file: &File<'_>, key: &str, time: Text) -> Result<Duration, InventoryError> {
+    time.duration(TIMES).ok_or_else(|| {
+        let why = format!("`{key}` must be a duration from \"1s\" to \"24h\"");
+        file.refuse(time.at, &why)
     })
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use serde::Deserialize;
 use toml::de::{DeTable, DeValue};
 
-use super::{File, Value, span};
+use super::{File, Top, Value, span};
 use crate::inventory::node::is_environment_name;
 use crate::inventory::{
     GivenSetting, Installation, InventoryError, NodeName, NodeSet, SecretSource, SettingValue,
@@ -17,6 +18,13 @@ const NODE: &str = "{node}";
 /// In seconds.
 const REBOOT_LIMITS: std::ops::RangeInclusive<u64> = 10..=24 * 3600;
 
+#[derive(Deserialize)]
+#[serde(untagged, expecting = "true, false or a set of nodes")]
+pub(super) enum Become {
+    Everywhere(bool),
+    On(String),
+}
+
 /// The nodes and groups that settings can refer to.
 pub(super) struct Hosts<'h> {
     pub all: NodeSet,
@@ -28,31 +36,31 @@ impl<'a> File<'a> {
     pub(super) fn read_installation(
         &self,
         top: &DeTable<'a>,
+        fields: &Top,
         hosts: &Hosts<'_>,
         installation: &mut Installation,
     ) -> Result<(), InventoryError> {
-        if let Some(value) = top.get("become") {
+        if let Some(written) = &fields.r#become {
             installation.root_for_modules = NodeSet::default();
-            installation.root = match value.get_ref() {
-                DeValue::Boolean(true) => hosts.all.clone(),
-                DeValue::Boolean(false) => NodeSet::default(),
-                DeValue::String(set) => self.known_nodes(set, value.span(), hosts)?,
-                _ => return Err(self.wrong_value(value, "`become`", "true, false or a set of nodes")),
+            installation.root = match written.get_ref() {
+                Become::Everywhere(true) => hosts.all.clone(),
+                Become::Everywhere(false) => NodeSet::default(),
+                Become::On(set) => self.known_nodes(set, written.span(), hosts)?,
             };
         }
-        if let Some(value) = top.get("ignore-units") {
-            let patterns = self.texts_of(value, "`ignore-units`")?.into_iter();
-            installation.ignored = patterns.map(|(pattern, _)| pattern.to_owned()).collect();
+        if let Some(patterns) = &fields.ignore_units {
+            installation.ignored = patterns
+                .items
+                .iter()
+                .map(|pattern| pattern.text.clone())
+                .collect();
         }
-        if let Some(value) = top.get("reboot-limit") {
-            let limit = self.duration_of(value, "`reboot-limit`", REBOOT_LIMITS)?;
-            let wrong = || {
-                self.refuse(
-                    value.span(),
-                    "`reboot-limit` must be a duration from \"10s\" to \"24h\"",
-                )
+        if let Some(written) = &fields.reboot_limit {
+            let Some(limit) = written.duration(REBOOT_LIMITS) else {
+                let why = "`reboot-limit` must be a duration from \"10s\" to \"24h\"";
+                return Err(self.refuse(written.at.clone(), why));
             };
-            installation.reboot_limit = Some(limit.ok_or_else(wrong)?);
+            installation.reboot_limit = Some(limit);
         }
         for (name, value) in self.table(top, "systems")?.into_iter().flatten() {
             let settings = self.read_system(self.settings_table(value)?, hosts)?;
