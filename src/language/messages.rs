@@ -90,7 +90,7 @@ messages! {
 
 }
 
-// What a run says of services: their state, their budgets and what needs them.
+// The states and budgets of services.
 messages! {
     still_running(service, node) = "{service} is still running on {node} after being told to stop";
 

@@ -17,7 +17,7 @@ pub(super) fn is_wanted(
     let own = || {
         modules
             .iter()
-            .filter(|it| !it.is_built_in())
+            .filter(|module| !module.is_built_in())
             .map(|it| &*it.script)
             .chain([script])
     };

@@ -340,7 +340,7 @@ impl Loader<'_> {
         let is_taken = self
             .modules
             .iter()
-            .any(|it| it.name == system || (it.name == "base" && !it.is_built_in()));
+            .any(|module| module.name == system || (module.name == "base" && !module.is_built_in()));
         // A resume must send the same probes as its run did.
         let (resumed, file) = (&self.texts.resumed, format!("{STANDARD}/{system}.runbook"));
         if !is_taken && (resumed.is_empty() || resumed.iter().any(|(name, _)| *name == file)) {

@@ -127,7 +127,7 @@ fn read_file(path: &Path, is_simulated: bool) -> Result<Inventory, ProjectError>
     Ok(inventory)
 }
 
-/// Whoever has pointed Ansible at staging does not expect quorate to find production.
+/// If Ansible is pointed at staging, quorate must not quietly use production.
 fn refuse_other_hosts(found: &Path, inventory: &Inventory) -> Result<(), ProjectError> {
     let Some((variable, named)) = AnsibleConfig::inventory_of_environment()? else {
         return Ok(());

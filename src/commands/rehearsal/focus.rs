@@ -86,7 +86,7 @@ fn changes(baseline: &Attempt) -> impl Iterator<Item = &Point> {
 fn find_turns(baseline: &Attempt) -> Turns<'_> {
     let mut turns = Turns::new();
     // Keeping a host silenced depends on what else is going on.
-    for point in changes(baseline).filter(|it| !it.path.hooks().contains(Hook::Keep)) {
+    for point in changes(baseline).filter(|point| !point.path.hooks().contains(Hook::Keep)) {
         if let Some(host) = owner_of(point) {
             turns
                 .entry(host)

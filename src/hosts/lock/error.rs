@@ -155,16 +155,17 @@ fn advise_silence(seats: &str) -> String {
 }
 
 fn advise_not_taken(is_taken_over: bool) -> String {
-    match is_taken_over {
-        true => "the partly acquired lock has been released; a lock file can be replaced only by its owner \
+    if is_taken_over {
+        "the partly acquired lock has been released; a lock file can be replaced only by its owner \
             or by root"
-            .to_owned(),
-        false => format!(
+            .to_owned()
+    } else {
+        format!(
             "fix the nodes listed above; if this runbook is meant to fix them, check that \
             nobody else is working on the cluster, then pass `{option}` to lock only the nodes that can \
             hold the lock",
             option = "--degraded-lock \"why\""
-        ),
+        )
     }
 }
 
@@ -218,9 +219,10 @@ impl Sighting {
             }
             HoldingRun::Stranger | HoldingRun::Elsewhere => {}
         }
-        let first = match self.is_past() {
-            true => "check the nodes for changes that the run left behind",
-            false => WAIT_FOR_HOLDER,
+        let first = if self.is_past() {
+            "check the nodes for changes that the run left behind"
+        } else {
+            WAIT_FOR_HOLDER
         };
         if *run == HoldingRun::Elsewhere {
             return format!("{first} (it is still running {place}), or {take_over}");

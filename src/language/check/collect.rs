@@ -87,7 +87,10 @@ pub(super) fn collect_declarations(
     inventory: &Inventory,
     findings: &mut Findings,
 ) -> Declared {
-    let own_files = modules.iter().chain([main]).filter(|it| !it.is_built_in());
+    let own_files = modules
+        .iter()
+        .chain([main])
+        .filter(|module| !module.is_built_in());
     let mut declared = Declared {
         hints: Hints(own_files.map(|it| (it.base, it.text.clone())).collect()),
         ..Declared::default()
@@ -137,7 +140,10 @@ fn give_way_to_inventory(declared: &mut Declared, modules: &[Module], main: &Mod
         .filter(is_taken)
         .collect();
     // Unless a condition asks for it, `changed` stays a word like any other. The lines of a session come later.
-    let mut own = modules.iter().chain([main]).filter(|it| !it.is_built_in());
+    let mut own = modules
+        .iter()
+        .chain([main])
+        .filter(|module| !module.is_built_in());
     if !main.text.is_empty() && !own.any(|it| tests_changed(&it.script)) {
         taken.push(CHANGED);
     }

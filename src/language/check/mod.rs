@@ -183,7 +183,11 @@ fn check_declared(
     if extent == Extent::Whole {
         lints::idle::report_idle_texts(&body, findings);
     }
-    for module in modules.iter().filter(|it| !it.is_built_in()).chain([main]) {
+    for module in modules
+        .iter()
+        .filter(|module| !module.is_built_in())
+        .chain([main])
+    {
         lints::report_module(module, &declared, findings);
         note_doubts(&module.script.statements, &mut learned);
         let inline = lints::find_inline::<crate::syntax::CommandCall>(&module.script.statements);

@@ -22,7 +22,7 @@ pub struct Module {
     pub kind: ModuleKind,
 }
 
-/// Who has written a file.
+/// Where the text of a module comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ModuleKind {
     /// The user.

@@ -53,7 +53,9 @@ impl Program {
 
     /// Whether the standard module of this name is loaded.
     pub fn loads_standard(&self, name: &str) -> bool {
-        self.written.iter().any(|it| it.is_built_in() && it.name == name)
+        self.written
+            .iter()
+            .any(|module| module.is_built_in() && module.name == name)
     }
 
     /// Whether a standard module wrote a command for its system. One that was passed in is the user's.

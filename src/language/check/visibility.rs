@@ -67,7 +67,10 @@ impl Visibility {
             .chain(&inventory.system)
             .collect();
         let is_implied = |module: &str| {
-            let own = modules.iter().chain([main]).filter(|it| !it.is_built_in());
+            let own = modules
+                .iter()
+                .chain([main])
+                .filter(|module| !module.is_built_in());
             let mut called = own.flat_map(|it| called_words(&it.script));
             called.any(|word| IMPLIED_BY.iter().any(|it| it.0 == module && it.1.contains(&word)))
         };

@@ -17,7 +17,7 @@ impl Builder<'_> {
     pub(super) fn block_checks(&self, on: &OnStep) -> Vec<&Arc<VerbDefinition>> {
         let program = self.program;
         let mut verbs = program.all_verbs();
-        verbs.retain(|it| program.is_check_verb(it, Hook::ChangingBlock));
+        verbs.retain(|verb| program.is_check_verb(verb, Hook::ChangingBlock));
         if self.taken_out.is_off {
             return Vec::new();
         }

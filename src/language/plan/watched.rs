@@ -114,7 +114,7 @@ impl Builder<'_> {
         let watches_first = |step: &Step| {
             matches!(&step.kind, StepKind::Losing(..))
                 && steps_within(std::slice::from_ref(step)).any(
-                    |it| matches!(&it.kind, StepKind::Verb { verb, .. } if program.is_check_verb(verb, Hook::FirstReturn)),
+                    |step| matches!(&step.kind, StepKind::Verb { verb, .. } if program.is_check_verb(verb, Hook::FirstReturn)),
                 )
         };
         if most.is_none() && !steps_within(&on.body).any(watches_first) {

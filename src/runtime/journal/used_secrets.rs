@@ -39,16 +39,16 @@ impl UsedSecrets {
         let used = self
             .0
             .iter()
-            .filter(|it| it.entry >= first && !is_learned(it.masks.origin()));
-        let changed = used.filter(|it| moved.find(&it.masks, inventory.secrets()).is_none());
-        changed.map(|it| it.masks.origin()).collect()
+            .filter(|secret| secret.entry >= first && !is_learned(secret.masks.origin()));
+        let changed = used.filter(|secret| moved.find(&secret.masks, inventory.secrets()).is_none());
+        changed.map(|secret| secret.masks.origin()).collect()
     }
 
     /// The parameter with this index as it was given, or the place of a secret in it that has changed.
     pub fn parameter(&self, index: usize, recorded: &str, inventory: &Inventory) -> Result<String, String> {
         let pointer = parameter_pointer(index);
         let used = self.0.iter().filter(|it| it.pointer == pointer);
-        let masks: Vec<Masks> = used.map(|it| it.masks.clone()).collect();
+        let masks: Vec<Masks> = used.map(|secret| secret.masks.clone()).collect();
         if masks.is_empty() {
             return Ok(recorded.to_owned());
         }

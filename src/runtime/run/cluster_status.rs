@@ -80,7 +80,8 @@ pub fn status_in<'a>(
             .measured(&context, |evaluator, _| look(&executor, evaluator, watched))
             .await;
         // What fails is part of what is seen; nothing else ends a look.
-        let (mut status, secrets) = (found.unwrap_or_default(), plan.inventory.secrets());
+        let mut status = found.unwrap_or_default();
+        let secrets = plan.inventory.secrets();
         let of_guards = status.guards.iter_mut().map(|(_, verdict)| &mut verdict.reason);
         let of_roles = status
             .roles
@@ -104,7 +105,8 @@ pub fn survey<'a>(
 ) -> LocalBoxFuture<'a, Sight> {
     Box::pin(async move {
         let mut nobody: Vec<Event> = Vec::new();
-        let (session, environment) = (SessionState::default(), RunEnvironment::default());
+        let session = SessionState::default();
+        let environment = RunEnvironment::default();
         let executor = Executor::new(plan, io, (options, &environment), &session, &mut nobody);
         let found = executor
             .measured(&ExecutionContext::default(), |evaluator, _| see(evaluator, facts))

@@ -104,7 +104,7 @@ impl Executor<'_> {
         }
         if leaving_verbs(body)
             .iter()
-            .any(|it| it.hook == Some(Hook::LeaveAlerts))
+            .any(|verb| verb.hook == Some(Hook::LeaveAlerts))
         {
             self.silenced_hosts().await.remove(&node);
         }

@@ -129,10 +129,9 @@ impl Services<'_, '_> {
             self.run.wait_unless_interrupted(context, &name, pause).await?;
             self.run.check_deadline(context)?;
         }
-        let (place, text) = (
-            context.place(),
-            format!("warning: after the start, the status command does not show {name} running on {node}"),
-        );
+        let place = context.place();
+        let text =
+            format!("warning: after the start, the status command does not show {name} running on {node}");
         self.run.record(EventKind::Note { place, text });
         Ok(())
     }

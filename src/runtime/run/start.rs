@@ -26,10 +26,8 @@ pub async fn run_in(
     session: Option<&SessionState>,
     recorder: &mut dyn Recorder,
 ) -> Ending {
-    let (plan, fresh) = (
-        &*plan.under_limit(options.limit.as_ref()),
-        SessionState::default(),
-    );
+    let plan = &*plan.under_limit(options.limit.as_ref());
+    let fresh = SessionState::default();
     let mut executor = Executor::new(
         plan,
         io,
@@ -50,7 +48,8 @@ pub(super) fn run_executor<'a>(
 ) -> LocalBoxFuture<'a, Ending> {
     Box::pin(async move {
         session.begin();
-        let (plan, options) = (executor.plan, executor.options);
+        let plan = executor.plan;
+        let options = executor.options;
         executor.record(EventKind::RunStarted {
             cluster: plan.inventory.name.clone(),
             simulated: plan.inventory.is_simulated,
@@ -60,7 +59,7 @@ pub(super) fn run_executor<'a>(
         });
         let ended = executor.whole(session).await;
         // The end is news even if the journal has answered every step.
-        if let Some(replay) = executor.resume.replay().filter(|it| !it.is_live()) {
+        if let Some(replay) = executor.resume.replay().filter(|replay| !replay.is_live()) {
             replay.go_live(&StepPath::default()).await;
         }
         if let Err(Interrupt::Skipped(why)) = &ended {

@@ -190,15 +190,16 @@ impl Executor<'_> {
         let groups = self.state.borrow().groups.clone();
         let now = groups.of(&self.plan.inventory, &membership.group);
         if now.is_some_and(|nodes| nodes.contains(host)) == membership.joins {
-            let message = match membership.joins {
-                true => format!(
+            let message = if membership.joins {
+                format!(
                     "{host} cannot join {group}: it is already in that group",
                     group = membership.group
-                ),
-                false => format!(
+                )
+            } else {
+                format!(
                     "{host} cannot leave {group}: it is not in that group",
                     group = membership.group
-                ),
+                )
             };
             return Err(context.fail(RunFailureKind::Failed, message));
         }

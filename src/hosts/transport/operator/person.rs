@@ -196,9 +196,10 @@ impl Person for TerminalPerson {
             if let Some(answer) = read_answer(question.kind, &self.cluster, &line) {
                 return answer;
             }
-            let then = match attempt == ATTEMPTS {
-                true => format!("this counts as `{counts_as}`"),
-                false => "try again:".to_owned(),
+            let then = if attempt == ATTEMPTS {
+                format!("this counts as `{counts_as}`")
+            } else {
+                "try again:".to_owned()
             };
             let _ = writeln!(shown, "{}; {then}", messages::not_an_answer());
         }

@@ -75,7 +75,9 @@ fn write_command(command: &str) -> String {
 /// A command as a text of a runbook, with `$_host` for each `mark`. quorate quotes the host's name itself, so it must
 /// stand outside the user's quotes.
 pub fn write_with_host(command: &str, mark: &str) -> String {
-    let (mut text, mut open, mut is_escaped) = (String::new(), None, false);
+    let mut text = String::new();
+    let mut open = None;
+    let mut is_escaped = false;
     let push = |text: &mut String, letter: char| match letter {
         '\\' | '"' | '$' => text.extend(['\\', letter]),
         '\n' => text.push_str("\\n"),
@@ -83,9 +85,9 @@ pub fn write_with_host(command: &str, mark: &str) -> String {
     };
     for (number, part) in command.split(mark).enumerate() {
         if number > 0 {
-            open.into_iter().for_each(|it| push(&mut text, it));
+            open.into_iter().for_each(|quote| push(&mut text, quote));
             text.push_str("${_host}");
-            open.into_iter().for_each(|it| push(&mut text, it));
+            open.into_iter().for_each(|quote| push(&mut text, quote));
         }
         for letter in part.chars() {
             match (std::mem::take(&mut is_escaped), open, letter) {

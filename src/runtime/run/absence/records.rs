@@ -52,7 +52,7 @@ impl Records<'_, '_> {
             && environment.absence_command.get().is_none()
             && absences.is_read
             && !self.0.is_replaying()
-            && absences.held().all(|it| it.host != node.as_str())
+            && absences.held().all(|record| record.host != node.as_str())
     }
 
     fn update(&self, node: &NodeName, change: impl FnOnce(&mut HostWork)) {
@@ -354,7 +354,10 @@ impl Records<'_, '_> {
     fn name_broken_hosts(&self, failure: Option<&mut RunFailure>) {
         let absences = self.0.environment.absences.borrow();
         let mut reasons = BTreeMap::<&str, NodeSet>::new();
-        for record in absences.out().filter(|it| it.is_own() && it.state == OUT) {
+        for record in absences
+            .out()
+            .filter(|record| record.is_own() && record.state == OUT)
+        {
             reasons.entry(&record.reason).or_default().insert(record.node());
         }
         let hosts = NodeSet::from_iter(reasons.values().flatten().cloned());

@@ -225,7 +225,9 @@ impl HostChange<'_, '_> {
 
     /// Whether the host leaves its pools for its whole block: a command has restarted something elsewhere, or may.
     async fn drains(&self, on: &OnStep, out: &ExecutionContext) -> bool {
-        let (run, context, watch) = (self.run, self.context, self.run.watch());
+        let run = self.run;
+        let context = self.context;
+        let watch = run.watch();
         let commands = watch.commands(context, on, self.node);
         if commands.is_empty() || self.pools().is_empty() {
             return false;

@@ -182,7 +182,7 @@ impl<'s> Survey<'s, '_> {
             && !self.run.has_held_back()
             && !others
                 .filter(
-                    |it| !matches!(&it.kind, StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock)),
+                    |step| !matches!(&step.kind, StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock)),
                 )
                 .any(|it| steps_within(std::slice::from_ref(it)).any(makes_files));
         for step in steps {

@@ -73,10 +73,8 @@ impl Executor<'_> {
         context: &ExecutionContext,
         nodes: &NodeSet,
     ) -> Result<(), Interrupt> {
-        let (message, help) = (
-            messages::limit_skips_step(nodes),
-            format!("add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY"),
-        );
+        let message = messages::limit_skips_step(nodes);
+        let help = format!("add {nodes} to --limit, or skip the step with --override limit-skips-step=WHY");
         self.refuse(context, LIMIT_SKIPS_STEP, message, Some(help))
     }
 
@@ -98,17 +96,15 @@ impl Executor<'_> {
             let early = holders.intersection(done);
             if !early.is_empty() && !self.is_dry_run() {
                 if self.plan.has_strict_order(&context.frame.module, fact, order.on) {
-                    let (message, help) = (
-                        format!(
-                            "{early} now has the `{fact}` role, which should go last, but this host has \
+                    let message = format!(
+                        "{early} now has the `{fact}` role, which should go last, but this host has \
                              already been processed",
-                            fact = fact.node
-                        ),
-                        format!(
-                            "move the `{fact}` role to a host that has not been processed yet ({left}), or \
+                        fact = fact.node
+                    );
+                    let help = format!(
+                        "move the `{fact}` role to a host that has not been processed yet ({left}), or \
                              continue with --override leader-done=WHY",
-                            fact = fact.node
-                        ),
+                        fact = fact.node
                     );
                     let refused = self.refuse(context, LEADER_DONE, message.clone(), None);
                     refused.map_err(|_| context.fail(RunFailureKind::Failed, message).with_help(help))?;

@@ -1,4 +1,4 @@
-//! Who has passed what. Each kind of canary asks the same question, and brings its own idea of "a host like this one".
+//! The trials that hosts have passed. Each kind of canary asks whether a similar host has passed, and defines "similar".
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

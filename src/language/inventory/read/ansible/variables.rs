@@ -84,7 +84,7 @@ impl<'a> VariableReader<'a> {
         self.files(path, &ENDINGS[1..3], if is_recursive { DEEPEST } else { 1 })
     }
 
-    /// Those in `folder` and in its folders, but for the parts of a project that hold no plays.
+    /// Those in `folder` and its subfolders, except the folders of a project that hold no plays.
     pub fn playbook_files(&self, folder: &str) -> Result<Vec<String>, InventoryError> {
         let mut files = self.yaml_files(folder, false)?;
         for name in &self.folder("", folder)?.names {

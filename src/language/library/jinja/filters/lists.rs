@@ -99,7 +99,7 @@ fn attribute_of(
             let key = |part: &str| part.parse().map_or_else(|_| Data::text(part), Data::count);
             path.split('.').map(key).collect()
         }
-        other => Vec::from_iter(other.cloned()),
+        other => other.cloned().into_iter().collect::<Vec<_>>(),
     };
     let mut found = lookup.force(item)?;
     for key in keys {
