@@ -91,7 +91,7 @@ impl Cleanup {
     }
 
     /// The hooks around it, inside its host's block.
-    pub fn hooks(&self) -> Hooks {
+    pub fn hooks_in_block(&self) -> Hooks {
         self.context.hooks_in_block
     }
 
@@ -101,7 +101,7 @@ impl Cleanup {
     }
 
     pub fn stage(&self, plan: &Plan) -> Stage {
-        if self.hooks().contains(Hook::ChangingBlock) {
+        if self.hooks_in_block().contains(Hook::ChangingBlock) {
             return match self.steps.first().map(|it| &it.kind) {
                 Some(StepKind::Verb { verb, .. }) if verb.hook == Some(Hook::FirstReturn) => Stage::Watch,
                 _ => Stage::Check,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use quorate::check::{Module, check_scripts, find_uses};
+use quorate::check::{Module, ModuleKind, check_scripts, find_uses};
 use quorate::diagnostic::{Problems, SourceMap, Style, render_problems};
 use quorate::inventory::{Inventory, Node, NodeName, NodeSet};
 use quorate::library::stdlib;
@@ -42,7 +42,7 @@ struct Project {
 }
 
 impl Project {
-    fn read(&mut self, name: &str, file: &str, text: &str, is_built_in: bool) -> Module {
+    fn read(&mut self, name: &str, file: &str, text: &str, kind: ModuleKind) -> Module {
         let base = self.sources.add(file, text);
         let script = parse_script(text, base, &mut self.problems);
         Module {
@@ -51,7 +51,7 @@ impl Project {
             text: text.into(),
             base,
             with: BTreeMap::new(),
-            is_built_in,
+            kind,
         }
     }
 
@@ -64,8 +64,12 @@ impl Project {
         let Some(text) = text.or_else(|| stdlib(name).map(str::to_owned)) else {
             return;
         };
-        let is_built_in = !name.starts_with("own-");
-        let mut module = self.read(name, &format!("{name}.runbook"), &text, is_built_in);
+        let kind = if name.starts_with("own-") {
+            ModuleKind::Own
+        } else {
+            ModuleKind::Standard
+        };
+        let mut module = self.read(name, &format!("{name}.runbook"), &text, kind);
         module.with = with;
         for used in find_uses(&module.script) {
             self.load(&used.module.node, BTreeMap::new(), folder);
@@ -80,7 +84,7 @@ fn check(name: &str, text: &str, folder: &Path) -> String {
         problems: Problems::new(),
         modules: Vec::new(),
     };
-    let main = project.read("", &format!("{name}.runbook"), text, false);
+    let main = project.read("", &format!("{name}.runbook"), text, ModuleKind::Own);
     let uses = find_uses(&main.script);
     if uses.is_empty() {
         project.load("small", BTreeMap::new(), folder);

@@ -97,7 +97,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if run.resume.past().is_some_and(is_resumed) && !run.is_history(context) {
             return;
         }
-        let is_check = |cleanup: &mut Cleanup| cleanup.hooks().contains(Hook::ChangingBlock);
+        let is_check = |cleanup: &mut Cleanup| cleanup.hooks_in_block().contains(Hook::ChangingBlock);
         for check in cleanups.borrow_mut().extract_if(.., is_check) {
             run.settle_cleanup(&check);
         }
@@ -110,7 +110,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         if self.log().pending.iter().any(|change| change.has_earlier) {
             return;
         }
-        let is_excused = |check: &Cleanup| check.hooks().contains(Hook::FailingHost);
+        let is_excused = |check: &Cleanup| check.hooks_in_block().contains(Hook::FailingHost);
         cleanups.borrow_mut().retain(|check| !is_excused(check));
     }
 

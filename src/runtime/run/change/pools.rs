@@ -69,7 +69,7 @@ impl HostChange<'_, '_> {
     /// Ends a take-out. `outer` are the cleanups of the block around it.
     pub async fn end_take_out(&self, outcome: StepOutcome, back: Return, outer: &Cleanups) -> StepOutcome {
         let (run, context, mut back) = (self.run, self.context, back);
-        let is_own = |cleanup: &mut Cleanup| !cleanup.hooks().any(Hook::takes_out);
+        let is_own = |cleanup: &mut Cleanup| !cleanup.hooks_in_block().any(Hook::takes_out);
         let own = Vec::from_iter(back.cleanups.extract_if(.., is_own));
         let outcome = run
             .end_inner_block(outcome, own, (context, outer), Lasting::UndosWithElse)
@@ -78,7 +78,7 @@ impl HostChange<'_, '_> {
         let only_drains = back
             .cleanups
             .iter()
-            .all(|cleanup| cleanup.hooks().any(Hook::only_silences_or_drains));
+            .all(|cleanup| cleanup.hooks_in_block().any(Hook::only_silences_or_drains));
         let awaits_check = context.is_last
             && context.losing.is_empty()
             && context.taken_out.is_empty()
@@ -129,7 +129,9 @@ impl HostChange<'_, '_> {
         // Its health check may pass, but quorate knows better.
         let is_unwell = outcome.is_err() && run.watch().is_unwell(self.context);
         let stays_out = |cleanup: &mut Cleanup| {
-            is_unwell && cleanup.due == Due::AfterFailure && cleanup.hooks().contains(Hook::LeavePools)
+            is_unwell
+                && cleanup.due == Due::AfterFailure
+                && cleanup.hooks_in_block().contains(Hook::LeavePools)
         };
         for dropped in back.cleanups.extract_if(.., stays_out) {
             run.settle_cleanup(&dropped);

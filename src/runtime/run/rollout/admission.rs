@@ -65,7 +65,7 @@ pub(super) struct Queue {
     pub busy: NodeSet,
     /// Hosts that an earlier attempt has begun, or another run has left out. Their own services may be down.
     pub resumed: NodeSet,
-    /// The kinds of which a host has finished well. They stand here because the queue is the key of a cached choice.
+    /// The kinds of which a host has finished well. Kept by kind, since each look asks this for every waiting host.
     pub proven: Vec<Kind>,
     /// How many more may start.
     pub room: usize,

@@ -94,12 +94,12 @@ fn attribute_of(
     attribute: Option<&Data>,
     default: Option<&Data>,
 ) -> Outcome<Data> {
-    let keys = match attribute {
+    let keys: Vec<Data> = match attribute {
         Some(Data::Text(path, _)) => {
             let key = |part: &str| part.parse().map_or_else(|_| Data::text(part), Data::count);
             path.split('.').map(key).collect()
         }
-        other => other.cloned().into_iter().collect::<Vec<_>>(),
+        other => other.cloned().into_iter().collect(),
     };
     let mut found = lookup.force(item)?;
     for key in keys {
