@@ -1,5 +1,5 @@
 //! The tests that need nothing but the program and the library, in one executable: it is linked once,
-//! and what one test waits for, another one uses. They are grouped as `src/` is.
+//! and what one test waits for, another one uses. They are grouped as the modules of the program are.
 //!
 //! `cargo test --test integration cli::` runs those of one folder.
 
