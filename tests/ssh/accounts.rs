@@ -4,7 +4,7 @@ use crate::server::{PASSWORD, Reach, Server, assert_begins, describe, request, s
 use quorate::inventory::{Node, NodeName, SshSettings};
 use quorate::value::Secret;
 
-fn log_in(server: &Server, user: &str, is_openssh_forced: bool, secret: Option<&'static str>) -> Reach {
+pub fn log_in(server: &Server, user: &str, is_openssh_forced: bool, secret: Option<&'static str>) -> Reach {
     let config = server.configure("");
     let mut node = Node::new(NodeName::from("127.0.0.1"));
     node.login.user = Some(user.to_owned());

@@ -7,6 +7,7 @@ mod distance;
 mod faults;
 mod files;
 mod hosts;
+mod kept_shells;
 mod keys;
 mod logins;
 mod many;

@@ -232,6 +232,7 @@ impl SessionIo {
                     )
                 };
                 let Ok(ending) = run.carry_out(plan, options, recorder, note, walk);
+                self.runtime.block_on(transport.close_root_shells());
                 ending
             }
         }
@@ -297,7 +298,9 @@ impl SessionIo {
             return None;
         };
         let look = look(plan, &**transport, clock, session_state, watched);
-        tokio::time::timeout(GLANCE_LIMIT, look).await.ok()
+        let status = tokio::time::timeout(GLANCE_LIMIT, look).await.ok();
+        transport.close_root_shells().await;
+        status
     }
 
     /// Waits for something that a person does at a node.

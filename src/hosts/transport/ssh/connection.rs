@@ -1,4 +1,4 @@
-//! A connection that is kept open, and the commands on it, each in a channel of its own.
+//! A connection that is kept open, and the channels on it.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures_util::FutureExt;
 use futures_util::future::{Either, LocalBoxFuture, select};
 use russh::client::{Handle, Msg};
@@ -15,6 +16,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::failure::Lost;
 use super::host_key::{Learnt, Watcher, describe_loss};
+use super::kept_shell::{Heard, KeptShells, Question, Session};
 use super::reply::Reply;
 use crate::transport::input::Pieces;
 
@@ -68,6 +70,7 @@ pub(super) struct Connection {
     in_use: Cell<usize>,
     /// Told when one of them has ended.
     has_ended: Notify,
+    pub shells: KeptShells,
 }
 
 impl Connection {
@@ -88,6 +91,7 @@ impl Connection {
             refuses_more: Cell::new(false),
             in_use: Cell::new(0),
             has_ended: Notify::new(),
+            shells: KeptShells::default(),
         }
     }
 
@@ -152,16 +156,8 @@ impl Connection {
         let channel = self.open_channel().await;
         // Whatever becomes of it, somebody else has the next turn afterwards.
         let _use = Use::begin(self, channel.is_ok());
-        let channel = channel?;
         let deadline = Instant::now() + limit;
-        for (name, value) in &self.variables {
-            self.check(channel.set_env(false, name, value).await)?;
-        }
-        // From here on the host may have it.
-        let (mut output, writer) = channel.split();
-        let sent = writer.exec(true, sent).await;
-        sent.map_err(|error| Lost::Stale(self.describe(&error)))?;
-        self.open_ahead(AHEAD);
+        let (mut output, writer) = self.execute(channel?, sent).await?;
         let (writing, may_kill) = (write_input(&writer, input), reply.may_kill);
         let reading = self.read_reply(&mut output, reply, deadline);
         let (reading, writing) = (std::pin::pin!(reading), std::pin::pin!(writing));
@@ -178,20 +174,54 @@ impl Connection {
         reply
     }
 
+    /// Asks in a shell that stays; `None` if the question needs a channel.
+    pub async fn ask(&self, question: &Question<'_>, reply: Reply) -> Option<Result<Reply, Lost>> {
+        // Whoever finds no channel waits for this one, but not while it is itself still waiting for one.
+        let in_use = RefCell::new(self.shells.of(question).is_idle().then(|| Use::begin(self, true)));
+        let open = async |sent: &str| {
+            let channel = self.open_channel().await;
+            in_use.replace(Some(Use::begin(self, channel.is_ok())));
+            let (reader, writer) = self.execute(channel?, sent).await?;
+            let session: Box<dyn Session> = Box::new(ShellChannel {
+                reader,
+                writer: Arc::new(writer),
+                status: None,
+                runtime: tokio::runtime::Handle::current(),
+            });
+            Ok(session)
+        };
+        match self.shells.ask(question, reply, self.limits.connect, open).await {
+            Some(Err(Lost::Unknown(_))) => Some(Err(Lost::Unknown(self.why_lost().await))),
+            other => other,
+        }
+    }
+
+    async fn execute(
+        &self,
+        channel: Channel<Msg>,
+        sent: &str,
+    ) -> Result<(ChannelReadHalf, ChannelWriteHalf<Msg>), Lost> {
+        for (name, value) in &self.variables {
+            self.check(channel.set_env(false, name, value).await)?;
+        }
+        // From here on the host may have it.
+        self.check(channel.exec(true, sent).await)?;
+        self.open_ahead(AHEAD);
+        Ok(channel.split())
+    }
+
     async fn open_channel(&self) -> Result<Channel<Msg>, Lost> {
         let mut attempt = 0;
         loop {
             let opened = timeout(self.limits.connect, self.next_channel()).await;
             match opened {
                 Ok(Ok(channel)) => return Ok(channel),
-                Err(_) => {
-                    return Err(Lost::Stale(format!(
-                        "no answer from the host for {}",
-                        crate::value::write_duration(self.limits.connect)
-                    )));
-                }
+                Err(_) => return Err(Lost::silent_for(self.limits.connect)),
                 Ok(Err(russh::Error::ChannelOpenFailure(why))) => {
                     // `MaxSessions` of the server: one of the others must end first.
+                    if self.shells.give_up().await {
+                        continue;
+                    }
                     if self.in_use.get() > 0 {
                         self.has_ended.notified().await;
                         continue;
@@ -346,6 +376,49 @@ impl Connection {
 
     fn describe(&self, error: &russh::Error) -> String {
         self.why_ended().unwrap_or_else(|| describe_loss(error))
+    }
+}
+
+/// The channel of a shell that stays.
+struct ShellChannel {
+    reader: ChannelReadHalf,
+    writer: Arc<ChannelWriteHalf<Msg>>,
+    status: Option<i32>,
+    runtime: tokio::runtime::Handle,
+}
+
+#[async_trait(?Send)]
+impl Session for ShellChannel {
+    async fn write(&mut self, text: String) {
+        let _ = self.writer.data_bytes(text.into_bytes()).await;
+    }
+
+    async fn listen(&mut self) -> Heard {
+        loop {
+            match self.reader.wait().await {
+                Some(ChannelMsg::Data { data }) => return Heard::Output(data.to_vec()),
+                Some(ChannelMsg::ExtendedData { data, ext: 1 }) => return Heard::Errors(data.to_vec()),
+                Some(ChannelMsg::ExitStatus { exit_status }) => self.status = i32::try_from(exit_status).ok(),
+                Some(ChannelMsg::Close | ChannelMsg::Failure) | None => return Heard::End(self.status),
+                _ => {}
+            }
+        }
+    }
+
+    async fn kill(&mut self) {
+        let _ = self.writer.signal(Sig::KILL).await;
+    }
+
+    async fn end_input(&mut self) {
+        let _ = self.writer.eof().await;
+    }
+}
+
+/// russh leaves a dropped channel open, and its shell would wait until the connection ends.
+impl Drop for ShellChannel {
+    fn drop(&mut self) {
+        let writer = Arc::clone(&self.writer);
+        self.runtime.spawn(async move { writer.close().await });
     }
 }
 

@@ -59,3 +59,10 @@ pub(super) enum Lost {
     /// It took longer than it may.
     Late,
 }
+
+impl Lost {
+    /// A connection that has not answered before anything was done on it.
+    pub fn silent_for(limit: Duration) -> Lost {
+        Lost::Stale(format!("no answer from the host for {}", write_duration(limit)))
+    }
+}

@@ -2,8 +2,9 @@
 //!
 //! What a host's configuration means is asked of the real client (`client`), once for hosts that
 //! it cannot tell apart (`classes`). What of it this process covers (`coverage`), it does by
-//! itself: one connection a host (`establish`), a channel a command (`connection`). Everything
-//! else is left to the system's `ssh`, host by host (`openssh`).
+//! itself: one connection a host (`establish`), with its channels (`connection`). Everything
+//! else is left to the system's `ssh`, host by host (`openssh`). With either client, quorate's own questions go
+//! through a shell that stays (`kept_shell`), and any other command gets a channel.
 //!
 //! A command has one of three ends. Whatever goes wrong before it is sent means that it did not
 //! run; so does a login shell that ends before the mark which `sh` writes first (`text`).
@@ -20,6 +21,7 @@ mod failure;
 mod host_key;
 mod identity;
 mod jump_hosts;
+mod kept_shell;
 mod known_hosts;
 mod network;
 mod openssh;
@@ -57,6 +59,7 @@ use crate::shell::{Script, WARNING_MARK, correct_status};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
+use kept_shell::Question;
 use network::{Link, Network};
 pub use questions::relay_question;
 use read_ahead::ReadAhead;
@@ -167,6 +170,11 @@ impl SshTransport {
             .filter(|it| !self.is_here(&it.name, Some(it)));
         let targets = Vec::from_iter(remote.map(|it| (it.name.clone(), aim(&it.name, Some(it)))));
         jump_hosts::find_jump_hosts(&self.network.client, &targets).await
+    }
+
+    /// A prompt may stay open for days, so it keeps no root shell between its statements.
+    pub async fn close_root_shells(&self) {
+        self.network.close_root_shells().await;
     }
 
     /// Closes all connections.
@@ -494,6 +502,17 @@ impl SshTransport {
         Ok((link, false))
     }
 
+    /// Whether a request may go through a shell that stays. A change and a user's probe keep their own sudo, and so
+    /// their own lines in its log. A new login must prove sudo anew.
+    fn fits_shell(&self, request: &Request, who: As) -> bool {
+        request.purpose == Purpose::Probe
+            && matches!(who, As::Login | As::Root)
+            && !request.command.is_own
+            && request.command.kind != CommandKind::NewLogin
+            && request.output_file.is_none()
+            && self.passthrough.is_none()
+    }
+
     /// Sends a command; a connection that is found dead before it is sent is made anew, once.
     async fn send(
         &self,
@@ -515,6 +534,13 @@ impl SshTransport {
         if is_relayed(request) {
             command = relay_output(&command);
         }
+        let question = Question {
+            command: &command,
+            as_root: who == As::Root,
+            mark: &self.mark,
+            limit: request.limit,
+        };
+        let fits_shell = input.is_none() && self.fits_shell(request, who);
         let sent = if matches!(who, As::Root | As::RootByPassword) && command.len() > LONGEST_LOGGED {
             let (sent, line) = write_unlogged(&self.label(&request.command), &command, &self.mark, who);
             let input = input.get_or_insert_with(|| Secret::new("").into());
@@ -534,26 +560,16 @@ impl SshTransport {
         let mut is_second = false;
         loop {
             let (link, is_extra) = self.link_for(target, request).await.map_err(Lost::NotRun)?;
-            let ends = self.ends(request);
-            let pieces = ends.input(input, &request.command).map_err(Lost::NotRun)?;
-            let mut input = match input {
-                Some(input) => pieces.map(|it| it.followed(input, request, &self.tee)),
-                None => pieces,
+            let mut answer = None;
+            if fits_shell {
+                answer = link
+                    .ask(&question, Reply::new(&self.mark, &self.tee, request))
+                    .await;
+            }
+            let ended = match answer {
+                Some(answer) => answer,
+                None => self.send_on_channel(&link, request, &sent, input, password).await,
             };
-            let mut reply = Reply::new(&self.mark, &self.tee, request);
-            reply.output.copy_to(ends.output());
-            if let Some(password) = password {
-                let pieces = input.unwrap_or_default();
-                input = Some(pieces.behind(password, reply.output.when_begun()));
-            }
-            // ssh ends both streams together.
-            reply.remark = remark_on_open_output(request, true);
-            if let Some(path) = &request.output_file {
-                reply
-                    .output
-                    .write_into(OutputFile::create(path, &request.command).map_err(Lost::NotRun)?);
-            }
-            let ended = link.run(&sent, reply, input, request.limit).await;
             if is_extra {
                 link.close().await;
             }
@@ -569,6 +585,36 @@ impl SshTransport {
                 ended => return ended,
             }
         }
+    }
+
+    async fn send_on_channel(
+        &self,
+        link: &Link,
+        request: &Request,
+        sent: &str,
+        input: Option<&Input>,
+        password: Option<&Secret>,
+    ) -> Result<Reply, Lost> {
+        let ends = self.ends(request);
+        let pieces = ends.input(input, &request.command).map_err(Lost::NotRun)?;
+        let mut input = match input {
+            Some(input) => pieces.map(|it| it.followed(input, request, &self.tee)),
+            None => pieces,
+        };
+        let mut reply = Reply::new(&self.mark, &self.tee, request);
+        reply.output.copy_to(ends.output());
+        if let Some(password) = password {
+            let pieces = input.unwrap_or_default();
+            input = Some(pieces.behind(password, reply.output.when_begun()));
+        }
+        // ssh ends both streams together.
+        reply.remark = remark_on_open_output(request, true);
+        if let Some(path) = &request.output_file {
+            reply
+                .output
+                .write_into(OutputFile::create(path, &request.command).map_err(Lost::NotRun)?);
+        }
+        link.run(sent, reply, input, request.limit).await
     }
 }
 

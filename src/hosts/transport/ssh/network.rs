@@ -16,6 +16,7 @@ use super::coverage::{Covered, cover, shared_connection};
 use super::establish::establish;
 use super::failure::{Failure, Lost};
 use super::identity::KeyFiles;
+use super::kept_shell::{KeptShells, Question};
 use super::known_hosts::KnownHosts;
 use super::openssh::{Master, Sockets};
 use super::questions::Questions;
@@ -171,6 +172,15 @@ impl Network {
         }
     }
 
+    pub async fn close_root_shells(&self) {
+        let open = |slot: &Slot| match slot {
+            Slot::Open(link) => Some(link.clone()),
+            Slot::Opening(_) => None,
+        };
+        let links: Vec<Link> = self.slots.borrow().values().filter_map(open).collect();
+        futures_util::future::join_all(links.iter().map(|link| link.shells().root.close())).await;
+    }
+
     /// Closes all connections.
     pub async fn close(&self) {
         let slots: Vec<Slot> = self.slots.borrow_mut().drain().map(|(_, slot)| slot).collect();
@@ -304,6 +314,21 @@ impl Link {
             (Link::Own(one), Link::Own(other)) => Rc::ptr_eq(one, other),
             (Link::Client(one), Link::Client(other)) => Rc::ptr_eq(one, other),
             _ => false,
+        }
+    }
+
+    fn shells(&self) -> &KeptShells {
+        match self {
+            Link::Own(connection) => &connection.shells,
+            Link::Client(master) => &master.shells,
+        }
+    }
+
+    /// Asks in a shell that stays; `None` if the question needs a channel.
+    pub async fn ask(&self, question: &Question<'_>, reply: Reply) -> Option<Result<Reply, Lost>> {
+        match self {
+            Link::Own(connection) => connection.ask(question, reply).await,
+            Link::Client(master) => master.ask(question, reply).await,
         }
     }
 

@@ -1,4 +1,4 @@
-//! The system's OpenSSH, for what this process does not cover: one master a host, a channel a command.
+//! The system's OpenSSH, for what this process does not cover: one master a host.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -10,6 +10,7 @@ use std::pin::{Pin, pin};
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures_util::future::{Either, select};
 use openssh_mux_client::{Connection, Error, EstablishedSession, NonZeroByteVec, Session, SessionStatus};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -23,6 +24,7 @@ use super::client::describe_missing;
 use super::configuration::Configuration;
 use super::connection::Limits;
 use super::failure::{Failure, Lost, while_busy};
+use super::kept_shell::{self, Heard, KeptShells, Question};
 use super::questions::{Dialogue, Questions, SOCKET_VARIABLE};
 use super::reply::Reply;
 use super::text::{new_mark, write_guarded};
@@ -35,6 +37,9 @@ const DRAIN_TIME: Duration = Duration::from_millis(500);
 const LONGEST_DRAIN: Duration = Duration::from_secs(5);
 /// How long an answer of the master on this machine may take.
 const MASTER_TIME: Duration = Duration::from_secs(2);
+/// The host takes a moment to notice that a shell has ended.
+const SESSION_RETRIES: u32 = 5;
+const SESSION_PAUSE: Duration = Duration::from_millis(50);
 /// The order of login methods where the configuration names none.
 const METHODS: [&str; 3] = ["gssapi-with-mic", "hostbased", "publickey"];
 
@@ -86,6 +91,7 @@ pub(super) struct Master {
     socket: PathBuf,
     pub is_own: bool,
     forwards_agent: bool,
+    pub shells: KeptShells,
 }
 
 impl Master {
@@ -93,6 +99,7 @@ impl Master {
         Master {
             socket,
             is_own,
+            shells: KeptShells::default(),
             // The value may also be the path of an agent.
             forwards_agent: configuration.value("forwardagent").is_some_and(|it| it != "no"),
         }
@@ -194,12 +201,10 @@ impl Master {
         input: Option<Pieces>,
         limit: Duration,
     ) -> Result<Reply, Lost> {
-        let Some(master) = self.connect().await else {
-            return Err(Lost::Stale("the `ssh` master process has exited".to_owned()));
-        };
-        let (deadline, end) = (Instant::now() + limit, new_mark());
-        let opened = timeout_at(deadline, self.open_session(master, write_guarded(sent, &end))).await;
-        let (session, mut stdin, [output, errors]) = opened.map_err(|_| Lost::Late)??;
+        let deadline = Instant::now() + limit;
+        let end = new_mark();
+        let (session, mut stdin, [output, errors]) =
+            self.start_program(&write_guarded(sent, &end), deadline).await?;
         reply.output.expect_end(&end);
         let progress = Progress::default();
         let feeding = async {
@@ -249,6 +254,52 @@ impl Master {
         Ok(reply)
     }
 
+    /// Asks in a shell that stays; `None` if the question needs a channel.
+    pub async fn ask(&self, question: &Question<'_>, reply: Reply) -> Option<Result<Reply, Lost>> {
+        let open = async |sent: &str| {
+            let deadline = Instant::now() + question.limit;
+            let (session, input, [output, errors]) = self.start_program(sent, deadline).await?;
+            let session: Box<dyn kept_shell::Session> = Box::new(ShellPipes {
+                session: Some(session),
+                input: Some(input),
+                output: Some(output),
+                errors: Some(errors),
+            });
+            Ok(session)
+        };
+        match self.shells.ask(question, reply, question.limit, open).await {
+            // The master itself finds out whether its connection is dead, and then exits.
+            Some(Err(Lost::Stale(_))) if self.connect().await.is_some() => Some(Err(Lost::Late)),
+            other => other,
+        }
+    }
+
+    /// Starts a command. If the host allows few sessions (`MaxSessions`), the shells make room for it.
+    async fn start_program(
+        &self,
+        command: &str,
+        deadline: Instant,
+    ) -> Result<(EstablishedSession, Sender, [Receiver; 2]), Lost> {
+        let mut retries = 0;
+        loop {
+            let Some(master) = self.connect().await else {
+                return Err(Lost::Stale("the `ssh` master process has exited".to_owned()));
+            };
+            let opened = timeout_at(deadline, self.open_session(master, command.to_owned())).await;
+            let opened = opened.map_err(|_| Lost::Late)?;
+            if !matches!(opened, Err(Lost::NotRun(_))) {
+                return opened;
+            }
+            if self.shells.give_up().await {
+                retries = SESSION_RETRIES;
+            } else if retries == 0 {
+                return opened;
+            }
+            retries -= 1;
+            tokio::time::sleep(SESSION_PAUSE).await;
+        }
+    }
+
     /// Starts a command, and returns the pipes to its input, its output and its errors.
     async fn open_session(
         &self,
@@ -284,6 +335,64 @@ impl Master {
             Err(error) => Err(Lost::Unknown(error.to_string())),
         }
     }
+}
+
+/// The pipes of a shell that stays. One that has ended is `None`.
+struct ShellPipes {
+    session: Option<EstablishedSession>,
+    input: Option<Sender>,
+    output: Option<Receiver>,
+    errors: Option<Receiver>,
+}
+
+#[async_trait(?Send)]
+impl kept_shell::Session for ShellPipes {
+    async fn write(&mut self, text: String) {
+        if let Some(input) = &mut self.input {
+            let _ = input.write_all(text.as_bytes()).await;
+        }
+    }
+
+    async fn listen(&mut self) -> Heard {
+        while self.output.is_some() || self.errors.is_some() {
+            let output = pin!(read_some(&mut self.output));
+            let errors = pin!(read_some(&mut self.errors));
+            match select(output, errors).await {
+                Either::Left((Some(bytes), _)) => return Heard::Output(bytes),
+                Either::Right((Some(bytes), _)) => return Heard::Errors(bytes),
+                _ => {}
+            }
+        }
+        let Some(session) = self.session.take() else {
+            return Heard::End(None);
+        };
+        match session.wait().await {
+            Ok(SessionStatus::Exited {
+                exit_value: Some(status),
+            }) => Heard::End(i32::try_from(status).ok()),
+            _ => Heard::End(None),
+        }
+    }
+
+    /// The protocol of a master has no signals.
+    async fn kill(&mut self) {}
+
+    async fn end_input(&mut self) {
+        self.input = None;
+    }
+}
+
+/// `None` once, when the pipe ends. After that it never returns.
+async fn read_some(pipe: &mut Option<Receiver>) -> Option<Vec<u8>> {
+    let Some(open) = pipe else {
+        return std::future::pending().await;
+    };
+    let mut bytes = Vec::with_capacity(1 << 14);
+    if let Ok(1..) = open.read_buf(&mut bytes).await {
+        return Some(bytes);
+    }
+    *pipe = None;
+    None
 }
 
 fn master_options(configuration: &Configuration, limits: Limits, socket: &Path) -> Vec<String> {

@@ -72,6 +72,27 @@ pub(super) fn write_unlogged(label: &str, command: &str, mark: &str, who: As) ->
     )
 }
 
+/// What is sent to the login shell for a shell that stays. It writes `ready` to both streams before it reads.
+///
+/// It waits in `/`, so that the login's folder can be unmounted, and has that folder in `$1`.
+pub(super) fn write_kept_shell(ready: &str, as_root: bool) -> String {
+    let shell = format!("echo {ready} >&2 && echo {ready} && exec sh -s \"$1\"");
+    let start = if as_root {
+        as_root_anywhere(&format!(": quorate reads this host; {shell}"))
+    } else {
+        format!("PATH=$PATH:/usr/sbin:/sbin; exec sh -c {}", quote(&shell))
+    };
+    write_shell_words(&format!("folder=$PWD; cd /; {start} sh \"$folder\""))
+}
+
+/// A command for such a shell. It is one compound command, so a request that is cut short does nothing.
+pub(super) fn write_request(command: &str, mark: &str, end: &str) -> String {
+    let marked = with_mark(&format!("eval {}", quote(command)), mark);
+    format!(
+        "{{ (cd \"$1\" 2>/dev/null; set --; {marked}) </dev/null; echo \"{end} $?\"; echo {end} >&2; }}\n"
+    )
+}
+
 fn with_mark(command: &str, mark: &str) -> String {
     format!("echo {mark} && echo {mark} >&2 || exit 1; {command}")
 }
