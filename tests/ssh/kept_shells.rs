@@ -54,7 +54,10 @@ fn a_shell_answers_as_a_channel_does() {
                 let request = question(text, as_root);
                 let expected = describe(judge.carry_out(on_channel(request.clone())));
                 let found = describe(kept.carry_out(request));
-                assert!(found == expected, "{user}, {text}: {found:.300}, not {expected:.300}");
+                assert!(
+                    found == expected,
+                    "{user}, {text}: {found:.300}, not {expected:.300}"
+                );
             }
         }
     }
@@ -91,7 +94,10 @@ fn a_shell_that_is_late_or_gone_is_replaced() {
             limit: Duration::from_secs(1),
             ..question("while kill -0 $$ && echo waiting; do sleep 0.1; done", false)
         });
-        assert!(matches!(late, Err(TransportError::Unknown { is_late: true, .. })), "{late:?}");
+        assert!(
+            matches!(late, Err(TransportError::Unknown { is_late: true, .. })),
+            "{late:?}"
+        );
         let second = shell_of(&reach, question("echo $$", false));
         assert_ne!(second, first);
         shell_of(&reach, request(HOST, &format!("kill -s KILL {second}")));
@@ -124,7 +130,9 @@ fn shells_make_room_where_a_host_allows_one_session() {
         assert_eq!(shell_of(&reach, request(HOST, "id -un")), "free\n");
     }
     let reach = log_in(&server, "free", false, None);
-    let many: Vec<Request> = (0..12).map(|number| question("echo yes", number % 2 == 0)).collect();
+    let many: Vec<Request> = (0..12)
+        .map(|number| question("echo yes", number % 2 == 0))
+        .collect();
     for ended in reach.carry_out_together(&many) {
         assert_eq!(ended.expect("it answers").output, "yes\n");
     }

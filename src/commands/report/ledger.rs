@@ -1,7 +1,7 @@
 //! The data of the summary: what became of each host, and what a run has left changed.
 
 use std::borrow::Borrow;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use super::owing::{OwedLedger, Owing, StoppedLedger};
@@ -166,6 +166,8 @@ pub struct Ledger {
     pub host_states: BTreeMap<NodeName, String>,
     /// Why the run has not returned these hosts to service.
     pub stays_out: BTreeMap<NodeName, String>,
+    /// What the modules have noted about the watch of a first host, such as that there is none.
+    pub of_watches: BTreeSet<String>,
     /// Whether each host that is done has changed, if the runbook tells.
     pub changed: BTreeMap<NodeName, bool>,
     /// What went wrong worst.
@@ -436,6 +438,11 @@ impl Ledger {
             EventKind::Note { place, text } if place.path.as_str() == STAYS_OUT => {
                 self.stays_out
                     .extend(place.node.clone().map(|node| (node, text.clone())));
+            }
+            EventKind::Note { place, text }
+                if place.path.hooks().contains(Hook::FirstReturn) && place.path.keyword() == "note" =>
+            {
+                self.of_watches.insert(text.clone());
             }
             EventKind::Answered { answer, .. } => self.is_unanswered = answer == NOBODY,
             EventKind::Caught { by, failure, .. } => self.caught.push((by.clone(), failure.clone())),

@@ -292,6 +292,9 @@ fn describe_cluster(ledger: &Ledger, paint: Paint, lines: &mut Vec<String>) {
     for text in ledger.stays_out.values() {
         lines.push(entry(paint.notable("out"), 3, text, "", paint));
     }
+    for text in &ledger.of_watches {
+        lines.push(entry(paint.notable("watch"), 5, text, "", paint));
+    }
     for outage in &ledger.outages {
         let text = match outage.lasted {
             Some(length) => format!("\"{}\" (lasted {})", outage.why, write_length(length)),

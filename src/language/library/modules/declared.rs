@@ -8,7 +8,7 @@ use crate::value::{quote, write_duration};
 
 const TEMPLATE: &str = include_str!("../../../../stdlib/templates/service.runbook.j2");
 
-/// How long a service must keep working after a start. The template says so, too.
+/// How long a service must keep working after a start, unless its `watch` is shorter.
 const HOLDING: Duration = Duration::from_secs(5);
 
 /// The module's first line, which has the whole declaration. A resume keeps the module of its journal as long as this
@@ -19,8 +19,9 @@ pub fn declared_heading(service: &DeclaredService) -> String {
 
 pub fn write_declared_module(service: &DeclaredService, module: &str) -> String {
     let failures: Vec<String> = (1..=255).map(|status| status.to_string()).collect();
+    let hold = HOLDING.min(service.watch.unwrap_or(HOLDING));
     let start_limit = match service.start_limit {
-        Some(limit) => limit + HOLDING,
+        Some(limit) => limit + hold,
         None => service.start_limit(),
     };
     let mut texts = vec![
@@ -32,6 +33,9 @@ pub fn write_declared_module(service: &DeclaredService, module: &str) -> String 
         ("failures", failures.join(" ")),
         ("start_limit", write_duration(start_limit)),
     ];
+    if !hold.is_zero() {
+        texts.push(("hold", write_duration(hold)));
+    }
     if let Some(unit) = &service.unit {
         texts.push(("unit", unit.clone()));
         texts.push(("quoted_unit", quote(unit).to_string()));

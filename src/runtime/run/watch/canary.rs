@@ -103,8 +103,10 @@ impl Watch<'_> {
         {
             return Ok(());
         }
-        if !self.has_own_watch(node) && !self.run.is_history(context) {
-            let is_due = |host: &NodeName, watched: &Watched| host == node && is_own(watched);
+        if !self.run.is_history(context) {
+            let is_due = |host: &NodeName, watched: &Watched| {
+                host == node && is_own(watched) && !self.is_watched_by_service(node, watched)
+            };
             self.wait_out(context, is_due, || self.has_canary(context.step, node))
                 .await?;
         }
@@ -118,14 +120,5 @@ impl Watch<'_> {
             watched.probation = FOLLOWER_PROBATION;
         }
         Ok(())
-    }
-
-    fn has_own_watch(&self, node: &NodeName) -> bool {
-        let inventory = &self.plan.inventory;
-        let services = inventory.installation.services.iter();
-        let watched = services.filter(|service| service.watch.is_some());
-        watched
-            .filter_map(|service| inventory.group(&service.group))
-            .any(|hosts| hosts.contains(node))
     }
 }

@@ -4,6 +4,7 @@
 //! stays until a comparison passes, so neither a retry nor a resume takes a broken host for the normal state.
 
 use std::rc::Rc;
+use std::time::Duration;
 
 use futures_util::stream::{self, StreamExt};
 
@@ -290,6 +291,14 @@ impl<'c> Comparison<'c> {
             let is_watched = |name: &str| now.restarted_since(before).any(|(unit, _)| unit == name);
             found.retain(|difference| !matches!(difference, Difference::Unsteady(name) if is_watched(name)));
         }
+        let has_had_its_time = |unit: &str| {
+            let age = Duration::from_secs(now.age_of(unit).unwrap_or_default());
+            self.watch
+                .cap_of_unit(self.node, unit)
+                .is_some_and(|cap| age >= cap)
+        };
+        found
+            .retain(|difference| !matches!(difference, Difference::Unsteady(unit) if has_had_its_time(unit)));
         for difference in &found {
             if let Difference::Address(address) = difference
                 && !elsewhere.contains(difference)

@@ -241,7 +241,7 @@ impl Watch<'_> {
             seen.push(Sighting {
                 node: node.clone(),
                 key,
-                time_left: self.time_left(&watched, health, host.as_ref()),
+                time_left: self.time_left(&node, &watched, health, host.as_ref()),
                 watched,
                 health,
             });
@@ -249,7 +249,13 @@ impl Watch<'_> {
         seen
     }
 
-    fn time_left(&self, watched: &Watched, health: Health, host: Option<&HostState>) -> Duration {
+    fn time_left(
+        &self,
+        node: &NodeName,
+        watched: &Watched,
+        health: Health,
+        host: Option<&HostState>,
+    ) -> Duration {
         let since = watched.since.max(self.run.resumed_at());
         let mut age = self.run.now().saturating_sub(since);
         let is_reloaded = matches!(&watched.subject, Subject::Unit(unit) if unit.is_reloaded());
@@ -266,7 +272,10 @@ impl Watch<'_> {
                 .saturating_sub(age),
             // Without systemd, nothing starts a service again, and its own waits must do.
             _ if host.is_some_and(|host| !host.has_systemd()) => Duration::ZERO,
-            _ => watched.probation.saturating_sub(age),
+            _ => {
+                let cap = self.cap_of(node, watched).unwrap_or(Duration::MAX);
+                watched.probation.min(cap).saturating_sub(age)
+            }
         }
     }
 

@@ -11,6 +11,7 @@
 
 mod block;
 mod canary;
+mod caps;
 mod commands;
 mod comparison;
 mod excuses;

@@ -1,7 +1,6 @@
 //! `[services.NAME]`
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use serde::Deserialize;
@@ -37,7 +36,7 @@ enum Budget {
 }
 
 /// In seconds.
-const TIMES: RangeInclusive<u64> = 1..=24 * 3600;
+const LONGEST_TIME: u64 = 24 * 3600;
 
 /// What a runbook can write as the name of a service or a group.
 static NAME: LazyRegex = LazyRegex::new("^[A-Za-z](-?[A-Za-z0-9_])*$");
@@ -68,7 +67,8 @@ pub(super) fn read_services<'a>(
         let lacks = |what: &str| file.refuse(key.span(), &format!("[services.{name}] needs {what}"));
         let on = written.on.ok_or_else(|| lacks("`on`, the group of its hosts"))?;
         let command = |key, text: Option<Text>| text.map(|text| read_command(file, key, text)).transpose();
-        let time = |key, text: Option<Text>| text.map(|text| read_time(file, key, text)).transpose();
+        let time =
+            |key, least, text: Option<Text>| text.map(|text| read_time(file, key, least, text)).transpose();
         let group = read_group(file, name, on, all, groups)?;
         let service = DeclaredService {
             name: name.to_owned(),
@@ -81,8 +81,8 @@ pub(super) fn read_services<'a>(
                 (None, Some(_)) => return Err(lacks("`leave`, the command that `back` undoes")),
                 (leave, back) => leave.zip(back),
             },
-            watch: time("watch", written.watch)?,
-            start_limit: time("start-limit", written.start_limit)?,
+            watch: time("watch", 0, written.watch)?,
+            start_limit: time("start-limit", 1, written.start_limit)?,
         };
         if service.unit.is_none() && service.works.is_none() {
             return Err(lacks("`works` or `unit`, to tell whether a member is up"));
@@ -174,9 +174,9 @@ fn read_budget(
     })
 }
 
-fn read_time(file: &File<'_>, key: &str, time: Text) -> Result<Duration, InventoryError> {
-    time.duration(TIMES).ok_or_else(|| {
-        let why = format!("`{key}` must be a duration from \"1s\" to \"24h\"");
+fn read_time(file: &File<'_>, key: &str, least: u64, time: Text) -> Result<Duration, InventoryError> {
+    time.duration(least..=LONGEST_TIME).ok_or_else(|| {
+        let why = format!("`{key}` must be a duration from \"{least}s\" to \"24h\"");
         file.refuse(time.at, &why)
     })
 }
