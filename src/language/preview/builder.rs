@@ -406,6 +406,12 @@ impl<'p> PreviewBuilder<'p> {
                 self.copy(scope)
             }
             (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, Hook::FirstReturn) => {
+                // A module that does not watch says so.
+                if let [only] = body
+                    && let StepKind::Simple(SimpleWord::Note, why) = &only.step.kind
+                {
+                    return vec![remark(self.message(&only.scope, why))];
+                }
                 let condition = match program.is_declared(&verb.module) {
                     true => ", if the block puts a change into effect",
                     false => "",
