@@ -11,6 +11,7 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::connection_options::open_runtime;
+use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::Span;
 use crate::inventory::NodeSet;
 use crate::journal::{DebtKind, Event, EventKind, Recorder, RunFailure, RunFailureKind, StepPlace};
@@ -166,7 +167,9 @@ pub(super) struct EndingDrains<'a> {
 impl Transport for EndingDrains<'_> {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
         let reply = self.inner.carry_out(request);
-        if request.limit <= LONG_COMMAND || !request.path.is_leaving() {
+        let is_leaving =
+            HookSet::of_path(request.path.parts()).any(Hook::leaves) && !request.path.is_cleanup();
+        if request.limit <= LONG_COMMAND || !is_leaving {
             return reply.await;
         }
         match select(reply, std::pin::pin!(self.stop_requested.leaving_ends())).await {

@@ -19,7 +19,7 @@ use super::invariant::{Broken, Cause};
 use super::promise::Promise;
 use super::scene::{Scene, Start};
 use super::seen::{Listener, Seen};
-use crate::check::conventions::Hook;
+use crate::check::conventions::{Hook, HookSet};
 use crate::journal::{Entry, Event, JournalStore, MemoryPages, Resumption};
 use crate::run::{Ending, JournalOptions, RunEnvironment, RunOutcome, StepCache, run_journaled_in};
 use crate::simulator::{Inspection, PassedOver};
@@ -319,7 +319,7 @@ fn resume(
             // A host that `back` has returned must leave again.
             pages
                 .borrow_mut()
-                .begin_anew(|path| path.hooks().any(Hook::only_silences_or_drains));
+                .begin_anew(|path| HookSet::of_path(path.parts()).any(Hook::only_silences_or_drains));
         }
         let last = walk(scene, scene.1.step_cache(), injector, pages, listener.clone());
         let is_open = match &last {

@@ -9,7 +9,7 @@ use super::attempt::Attempt;
 use super::fault_plan::{Crossing, FaultKind, Point};
 use super::invariant::AFTERMATH;
 use super::scene::Scene;
-use crate::check::conventions::Hook;
+use crate::check::conventions::{Hook, HookSet};
 use crate::guard::Budget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::simulator::SimulatedCluster;
@@ -86,7 +86,8 @@ fn changes(baseline: &Attempt) -> impl Iterator<Item = &Point> {
 fn find_turns(baseline: &Attempt) -> Turns<'_> {
     let mut turns = Turns::new();
     // Keeping a host silenced depends on what else is going on.
-    for point in changes(baseline).filter(|point| !point.path.hooks().contains(Hook::Keep)) {
+    for point in changes(baseline).filter(|point| !HookSet::of_path(point.path.parts()).contains(Hook::Keep))
+    {
         if let Some(host) = owner_of(point) {
             turns
                 .entry(host)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use super::owing::{OwedLedger, Owing, StoppedLedger};
-use crate::check::conventions::Hook;
+use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
@@ -301,7 +301,8 @@ impl Ledger {
                 states: BTreeMap::new(),
                 started: NodeSet::default(),
                 told: NodeSet::default(),
-                runs_client: *mode == FanOut::Any || place.path.hooks().any(Hook::only_silences_or_drains),
+                runs_client: *mode == FanOut::Any
+                    || HookSet::of_path(place.path.parts()).any(Hook::only_silences_or_drains),
             }),
             EventKind::TokenTaken { node, .. } => {
                 let sets = self.sets.iter_mut();
@@ -440,7 +441,8 @@ impl Ledger {
                     .extend(place.node.clone().map(|node| (node, text.clone())));
             }
             EventKind::Note { place, text }
-                if place.path.hooks().contains(Hook::FirstReturn) && place.path.keyword() == "note" =>
+                if HookSet::of_path(place.path.parts()).contains(Hook::FirstReturn)
+                    && place.path.keyword() == "note" =>
             {
                 self.of_watches.insert(text.clone());
             }

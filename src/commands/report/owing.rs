@@ -1,6 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::check::conventions::Hook;
+use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Debt, DebtKind, EventKind, OwedCommand, RunFailure, StepPlace, StepResult};
@@ -276,7 +276,7 @@ impl Owing {
             if !matches!(open.debt.kind, DebtKind::Undo | DebtKind::Finally) {
                 continue;
             }
-            let is_return = open.place.path.hooks().contains(Hook::LeavePools);
+            let is_return = HookSet::of_path(open.place.path.parts()).contains(Hook::LeavePools);
             let mut owed = OwedLedger {
                 what: open.debt.kind.word().to_owned(),
                 span: open.place.span,

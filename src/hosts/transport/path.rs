@@ -1,7 +1,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::check::conventions::{Hook, Hooks};
 use serde::{Deserialize, Serialize};
 
 /// Stands before the name of a node in hand.
@@ -110,22 +109,6 @@ impl StepPath {
         self.parts()
             .filter_map(|part| part.strip_prefix("undo").or_else(|| part.strip_prefix("finally")))
             .any(|rest| rest.is_empty() || rest.starts_with(" ("))
-    }
-
-    /// The hooks around the step, for a reader of events or requests. A run itself knows them without reading text.
-    pub fn hooks(&self) -> Hooks {
-        let mut hooks = Hooks::default();
-        for part in self.parts() {
-            if let Some(hook) = part.split(' ').next().and_then(Hook::named) {
-                hooks.insert(hook);
-            }
-        }
-        hooks
-    }
-
-    /// Whether it belongs to the steps by which a host leaves, such as a drain. The host has not gone down yet.
-    pub fn is_leaving(&self) -> bool {
-        self.hooks().any(Hook::leaves) && !self.is_cleanup()
     }
 
     /// Whether it belongs to a later attempt of a `retry`.

@@ -626,7 +626,7 @@ impl Executor<'_> {
                 Err(context.fail(RunFailureKind::Failed, message))
             }
             Err(TransportError::Unknown { why, .. })
-                if context.path.is_leaving() && self.environment.is_unattended() =>
+                if context.is_leaving() && self.environment.is_unattended() =>
             {
                 Err(context.fail(
                     RunFailureKind::Interrupted,

@@ -9,7 +9,7 @@ use super::change::{HostChange, has_failed};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome, Undoing};
 use super::executor::Executor;
 use crate::check::Origin;
-use crate::check::conventions::{Hook, Hooks};
+use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::text::replace_internal_names;
 use crate::journal::{
     BLOCK_ENDED, CaughtBy, Debt, DebtKind, EventKind, OwedCommand, RunFailure, RunFailureKind, StepPlace,
@@ -91,7 +91,7 @@ impl Cleanup {
     }
 
     /// The hooks around it, inside its host's block.
-    pub fn hooks_in_block(&self) -> Hooks {
+    pub fn hooks_in_block(&self) -> HookSet {
         self.context.hooks_in_block
     }
 

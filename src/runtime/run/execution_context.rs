@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::overlap::NextWait;
 use super::resume::opening_values::OpeningValue;
 use super::rollout::Turn;
-use crate::check::conventions::{Hook, Hooks};
+use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
@@ -65,9 +65,9 @@ pub(super) struct ExecutionContext {
     /// Whether nothing follows this statement in its host's block.
     pub is_last: bool,
     /// The verbs around this place that quorate itself has called.
-    pub hooks: Hooks,
+    pub hooks: HookSet,
     /// Those of them that lie inside the block of the current host.
-    pub hooks_in_block: Hooks,
+    pub hooks_in_block: HookSet,
     /// Whether this is inside a `before stop` or `after start` of a service.
     pub is_hook: bool,
     /// Whether a service was just stopped, and the cluster has yet to notice: that is waited for in any case.
@@ -113,6 +113,11 @@ impl ExecutionContext {
     /// Whether no other node is at work, and no start waits for its hooks.
     pub fn is_alone(&self) -> bool {
         self.starts.is_none() && !self.is_concurrent
+    }
+
+    /// Whether this is one of the steps by which a host leaves, such as a drain. The host has not gone down yet.
+    pub fn is_leaving(&self) -> bool {
+        self.hooks.any(Hook::leaves) && !self.path.is_cleanup()
     }
 
     /// The innermost body.

@@ -2,7 +2,7 @@
 
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
-use crate::check::conventions::Hooks;
+use crate::check::conventions::HookSet;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailure, RunFailureKind};
@@ -56,8 +56,8 @@ impl Recovery<'_, '_> {
         for one in stopped.iter().rev() {
             let mut there = context.catching();
             there.path = crate::transport::StepPath::default().bringing_back();
-            there.hooks = Hooks::default();
-            there.hooks_in_block = Hooks::default();
+            there.hooks = HookSet::default();
+            there.hooks_in_block = HookSet::default();
             there.frame.place = ExecutionTarget::Node(one.node.clone());
             (there.as_root, there.is_cleanup) = (one.as_root, true);
             if !self.run.group_of(&one.target.service).contains(&one.node)

@@ -347,7 +347,7 @@ impl Executor<'_> {
             return Ok(waiting.await);
         }
         let stop = &self.options.stop_requested;
-        let done = stop.unless_ended(context.path.is_leaving(), waiting).await;
+        let done = stop.unless_ended(context.is_leaving(), waiting).await;
         done.ok_or_else(|| {
             context.fail(
                 RunFailureKind::Interrupted,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::check::conventions::Hook;
+use crate::check::conventions::{Hook, HookSet};
 use crate::journal::{EventKind, StepResult};
 use crate::transport::StepPath;
 
@@ -13,7 +13,7 @@ const TELL_EVERY: (Duration, Duration) = (Duration::from_secs(60), Duration::fro
 /// Whether an event is a part of silencing or draining a host that went well and changed nothing. There are dozens of
 /// them for each host.
 pub(super) fn is_routine(what: &EventKind) -> bool {
-    let is_inside = |path: &StepPath| path.hooks().any(Hook::only_silences_or_drains);
+    let is_inside = |path: &StepPath| HookSet::of_path(path.parts()).any(Hook::only_silences_or_drains);
     match what {
         EventKind::NodesChosen { place, .. }
         | EventKind::Asked {

@@ -58,9 +58,9 @@ impl Hook {
 
 /// The hooks around a step.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct Hooks(u16);
+pub struct HookSet(u16);
 
-impl Hooks {
+impl HookSet {
     const ALL: [Hook; 10] = [
         Hook::HandOver,
         Hook::LeaveService,
@@ -74,6 +74,15 @@ impl Hooks {
         Hook::FirstReturn,
     ];
 
+    /// For a reader of events or requests, which has only the parts of a step's path. A run knows its hooks.
+    pub fn of_path<'p>(parts: impl Iterator<Item = &'p str>) -> HookSet {
+        let mut hooks = HookSet::default();
+        for hook in parts.filter_map(|part| Hook::named(part.split(' ').next()?)) {
+            hooks.insert(hook);
+        }
+        hooks
+    }
+
     pub fn insert(&mut self, hook: Hook) {
         self.0 |= 1 << hook as u16;
     }
@@ -83,7 +92,7 @@ impl Hooks {
     }
 
     pub fn any(self, is_wanted: impl Fn(Hook) -> bool) -> bool {
-        Hooks::ALL
+        HookSet::ALL
             .into_iter()
             .any(|hook| self.contains(hook) && is_wanted(hook))
     }

@@ -3,7 +3,7 @@
 mod hook;
 mod lookup;
 
-pub use hook::{Hook, Hooks};
+pub use hook::{Hook, HookSet};
 
 use crate::syntax::{Declaration, Expression, GuardCall, Script, Statement, Test, VerbCall, find_all};
 

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use crate::check::conventions::Hooks;
+use crate::check::conventions::HookSet;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::NodeName;
 use crate::journal::{EventKind, StepResult};
@@ -22,7 +22,7 @@ impl Executor<'_> {
     ) -> (StepResult, StepOutcome) {
         let mut inner = context.clone();
         inner.path = context.path.on(node.as_str());
-        inner.hooks_in_block = Hooks::default();
+        inner.hooks_in_block = HookSet::default();
         let there = inner.clone();
         self.resume.note_progress(&inner.path);
         if let Some(value) = self.take_cached(&mut inner) {
