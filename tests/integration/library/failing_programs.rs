@@ -131,7 +131,7 @@ fn every_part_of_a_symbolic_mode_is_applied() {
 fn the_right_content_alone_does_not_complete_an_interrupted_copy() {
     let folders = Folders::new();
     folders.write("old/file", "new", 0o644);
-    folders.replace("chown", "exec tail -f /dev/null");
+    folders.replace("chown", "exec timeout 10 tail -f /dev/null");
     assert!(!folders.succeeds("copy 'new/file' to 'old/file' mode=600 limit=2s"));
 }
 
