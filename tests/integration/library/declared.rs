@@ -5,7 +5,7 @@ use std::time::Duration;
 use quorate::inventory::DeclaredService;
 use quorate::library::{stdlib, write_declared_module};
 
-use crate::support::{assert_golden, data};
+use crate::support::{Finish, assert_golden, data, program};
 
 fn shop() -> DeclaredService {
     DeclaredService {
@@ -57,4 +57,27 @@ fn a_declared_pool_has_the_risk_of_a_balancer() {
         risk_in(&write_declared_module(&shop(), "shop")),
         risk_in(stdlib("haproxy").expect("it is shipped"))
     );
+}
+
+#[test]
+fn the_plan_and_the_summary_tell_of_a_watch_that_is_off() {
+    let folder = tempfile::tempdir().expect("there is a temporary folder");
+    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).expect("it is ours");
+    write("r.runbook", "on web serially < restart shop >");
+    for (watch, is_off) in [("0s", true), ("1s", false)] {
+        let service = format!("[services.shop]\non = 'web'\nunit = 'shop'\nwatch = '{watch}'\n");
+        write(
+            "cluster.toml",
+            &format!("name = 'c'\n[groups]\nweb = 'w[1-3]'\n{service}"),
+        );
+        for words in [
+            &["plan", "r.runbook"][..],
+            &["run", "r.runbook", "--sim", "--yes"],
+        ] {
+            let output = program().current_dir(folder.path()).args(words).finish();
+            assert!(output.status.success(), "{output:?}");
+            let printed = String::from_utf8_lossy(&output.stdout);
+            assert_eq!(printed.contains("`watch` is 0s"), is_off, "{printed}");
+        }
+    }
 }
