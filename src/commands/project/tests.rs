@@ -47,7 +47,15 @@ on mds_nodes serially <
 /// Runs a script on a simulated cluster and looks at what is true afterwards.
 fn run(shape: &str, text: &str, set: &[(&str, &str)], options: &RunOptions) -> (Ending, Inspection) {
     let shape = Shape::read("shape.toml", shape).expect("the shapes of these tests are well formed");
-    let cluster = SimulatedCluster::new(shape);
+    run_on(&SimulatedCluster::new(shape), text, set, options)
+}
+
+fn run_on(
+    cluster: &SimulatedCluster,
+    text: &str,
+    set: &[(&str, &str)],
+    options: &RunOptions,
+) -> (Ending, Inspection) {
     let mut project = Project::simulated();
     // What the checker says of these scripts is shown elsewhere; here they are run all the same.
     let problems = project.check_text("test.runbook", text);
@@ -84,10 +92,15 @@ fn shipped(name: &str) -> String {
     std::fs::read_to_string(path).expect("the runbook is shipped")
 }
 
+/// No run knows the tokens of the one before it.
 #[test]
-fn a_rolling_stop_on_a_lagging_view_loses_the_majority_without_a_budget() {
-    let without_budget = ROLLING_STOP.replace("may lose a minority", "may lose 5");
-    let (_, cluster) = run("", &without_budget, &[], &RunOptions::default());
+fn separate_stops_on_a_lagging_view_lose_the_majority() {
+    let simulated = SimulatedCluster::new(Shape::read("shape.toml", "").expect("it is the usual one"));
+    for number in 1..=5 {
+        let one_stop = ROLLING_STOP.replace("on mds_nodes serially", &format!("on node{number}"));
+        run_on(&simulated, &one_stop, &[], &RunOptions::default());
+    }
+    let cluster = simulated.inspect();
     assert!(
         cluster.majority_lost_at.is_some(),
         "the view lagged, and each guard passed: {cluster:?}"

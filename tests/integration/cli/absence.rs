@@ -267,7 +267,9 @@ stored_records! { alertmanager ceph elasticsearch haproxy kubernetes patroni }
 fn every_standard_on_leave_verb_has_a_stored_record() {
     let read = |file: &std::path::Path| std::fs::read_to_string(file).unwrap_or_default();
     let mut count = 0;
-    for file in files_below(&root().join("stdlib")) {
+    let mut modules = files_below(&root().join("stdlib"));
+    modules.retain(|file| file.extension().is_some_and(|ending| ending == "runbook"));
+    for file in modules {
         let module = file.file_stem().unwrap_or_default().to_string_lossy();
         let stored = data("absence/standard").join(&*module);
         for rest in read(&file).split("\nverb on-leave").skip(1) {
