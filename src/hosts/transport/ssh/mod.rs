@@ -503,7 +503,7 @@ impl SshTransport {
     }
 
     /// Whether a request may go through a shell that stays. A change and a user's probe keep their own sudo, and so
-    /// their own lines in its log. A new login must prove sudo anew.
+    /// their own lines in its log. A new login must show that sudo still works.
     fn fits_shell(&self, request: &Request, who: As) -> bool {
         request.purpose == Purpose::Probe
             && matches!(who, As::Login | As::Root)
