@@ -344,6 +344,7 @@ impl Executor<'_> {
             .only_checks()
             .then(|| self.records().begin_check(&cleanup.context));
         if let Err(failure @ Interrupt::RunFailure(_)) = self.scoped(context, &cleanup.steps).await {
+            self.records().note_doubt(&cleanup.context);
             return Err(failure);
         }
         self.records()

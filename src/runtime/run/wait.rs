@@ -153,6 +153,7 @@ impl Executor<'_> {
                 });
                 return Ok(Value::text(""));
             }
+            self.records().note_doubt(context);
             if !ahead.is_empty() {
                 let looks = Box::pin(self.look_ahead(context, look, &mut ahead));
                 self.wait_unless_interrupted(context, &what, looks).await?;

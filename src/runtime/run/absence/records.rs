@@ -23,12 +23,9 @@ use crate::run::gate::overrides::TAKEN_OUT;
 use crate::run::watch::Baseline;
 use crate::transport::resume_names::REPEAT_AFTER_REPAIR;
 
-/// What `begin_check` has noted.
+/// How many members `begin_check` has put in doubt.
 #[derive(Default)]
-pub(in crate::run) struct OpenCheck {
-    members: usize,
-    has_own_record: bool,
-}
+pub(in crate::run) struct OpenCheck(usize);
 
 pub(in crate::run) struct Records<'r, 'w>(&'r Executor<'w>);
 
@@ -312,33 +309,47 @@ impl Records<'_, '_> {
         };
         let mut own = self.0.roles_of(node);
         own.retain(|it| it.service.module == *context.frame.module);
-        let check = OpenCheck {
-            members: own.len(),
-            has_own_record: !own.is_empty() && self.keeps(node) && self.record(node).is_none(),
-        };
-        if check.has_own_record {
-            let mut returns = Returns::default();
-            returns.members.extend(own.iter().map(ServiceTarget::key));
-            self.save(node, &returns, None);
-        }
-        self.update(node, |it| it.members.extend(own));
+        let check = OpenCheck(own.len());
+        self.update(node, |work| {
+            work.checked = own.iter().map(ServiceTarget::key).collect();
+            work.members.extend(own);
+        });
         check
     }
 
+    /// The check of a block has not passed at its first look. Only from here on does its host have a record.
+    pub fn note_doubt(&self, context: &ExecutionContext) {
+        let Some(node) = context
+            .node()
+            .filter(|_| context.hooks.contains(Hook::ChangingBlock))
+        else {
+            return;
+        };
+        let mut members = Vec::new();
+        self.update(node, |work| members = std::mem::take(&mut work.checked));
+        if !members.is_empty() && self.keeps(node) && self.record(node).is_none() {
+            let mut returns = Returns::default();
+            returns.members.extend(members);
+            self.save(node, &returns, None);
+            self.update(node, |work| work.has_record_of_check = true);
+        }
+    }
+
     pub fn pass_check(&self, context: &ExecutionContext, check: OpenCheck) {
-        let Some(node) = context.node().filter(|_| check.members > 0) else {
+        let Some(node) = context.node().filter(|_| check.0 > 0) else {
             return;
         };
         let mut passed = Vec::new();
+        let mut has_record = false;
         self.update(node, |work| {
-            passed = work
-                .members
-                .split_off(work.members.len().saturating_sub(check.members));
+            work.checked.clear();
+            has_record = std::mem::take(&mut work.has_record_of_check);
+            passed = work.members.split_off(work.members.len().saturating_sub(check.0));
         });
         for member in &passed {
             self.0.watch().add_member(context, member);
         }
-        if check.has_own_record {
+        if has_record {
             self.close(node);
         }
     }

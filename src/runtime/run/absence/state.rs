@@ -52,4 +52,8 @@ pub(super) struct HostWork {
     /// The units and services that must be seen working again.
     pub(super) units: Vec<String>,
     pub(super) members: Vec<ServiceTarget>,
+    /// The keys of those that a block's check is looking at, while no record names them.
+    pub(super) checked: Vec<String>,
+    /// Whether the host has its record only because of that check.
+    pub(super) has_record_of_check: bool,
 }

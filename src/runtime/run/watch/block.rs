@@ -231,7 +231,7 @@ impl Watch<'_> {
             return Ok(());
         };
         if comparison.baseline().is_none() {
-            comparison.open(&block.baseline).await;
+            comparison.open_unstored(&block.baseline);
         }
         Box::pin(comparison.end()).await
     }

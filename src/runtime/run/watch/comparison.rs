@@ -67,6 +67,16 @@ impl<'r> Watch<'r> {
         }
     }
 
+    /// A look has found a fault, so the run may wait long, and be killed meanwhile.
+    pub(super) async fn note_doubt(&self, there: &ExecutionContext) {
+        if let Some(comparison) = self.comparison(there)
+            && let Some(mut baseline) = comparison.baseline().filter(|baseline| baseline.is_unstored)
+        {
+            baseline.is_unstored = false;
+            comparison.open(&baseline).await;
+        }
+    }
+
     /// What one reading shows against a host whose work has stopped before its comparison.
     pub async fn find_doubt(&self, context: &ExecutionContext, baseline: &Baseline) -> Option<String> {
         let comparison = self.comparison(context)?;
@@ -140,6 +150,14 @@ impl<'c> Comparison<'c> {
     pub async fn open(&self, baseline: &Baseline) {
         self.set_baseline(baseline.clone());
         self.watch.run.store_baseline(self.node, baseline).await;
+    }
+
+    /// For a comparison that follows at once. The host gets a record only if that finds a fault; see `note_doubt`.
+    pub fn open_unstored(&self, baseline: &Baseline) {
+        self.set_baseline(Baseline {
+            is_unstored: true,
+            ..baseline.clone()
+        });
     }
 
     pub fn close(&self, baseline: Baseline) {

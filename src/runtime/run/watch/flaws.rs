@@ -31,7 +31,7 @@ impl Comparison<'_> {
         let Some(baseline) = self.watch.record(self.node).due.after_last_change.take() else {
             return Ok(());
         };
-        self.open(&baseline).await;
+        self.open_unstored(&baseline);
         let check = async |there: &ExecutionContext| self.await_repair(there, &baseline).await;
         self.insist("its flaws", check).await?;
         self.close(baseline);

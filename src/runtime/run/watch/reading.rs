@@ -32,6 +32,9 @@ impl Watch<'_> {
         let patience = concern.patience(self.circumstances.timeout);
         let judged = async |waited| {
             let fault = look().await;
+            if fault.is_some() {
+                Box::pin(self.note_doubt(there)).await;
+            }
             Ok(match (judge(fault.as_ref(), waited), fault) {
                 (Verdict::Pending, Some(fault)) => Look::Pending(fault),
                 (Verdict::Broken, Some(fault)) => Look::Final(fault),

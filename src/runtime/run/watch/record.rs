@@ -74,6 +74,8 @@ pub(in crate::run) struct Baseline {
     /// A reading since the last change. The comparison begins with it.
     pub unused: Option<Rc<HostState>>,
     pub is_unwell: bool,
+    /// Whether other runs would not know of it yet. A host that passes its first look never gets a record.
+    pub is_unstored: bool,
     /// Whether the units of modules are left to their own waits. Their ports may depend on who leads.
     pub spares_modules: bool,
     /// Whether another host has stayed up after the block. Then the watch for crashes follows a new unit, and nothing waits for it.
