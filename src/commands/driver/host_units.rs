@@ -34,7 +34,10 @@ impl HostUnits {
         is_guarded: impl Fn(&UnitDefinition) -> bool,
     ) -> HostUnits {
         // Any login may ask, so this works with limited sudoers too.
-        let Reply::Ran { output, .. } = inspector.probe(node, HostState::command(None), false).await else {
+        let Reply::Ran { output, .. } = inspector
+            .probe(node, HostState::applications_command(), false)
+            .await
+        else {
             return HostUnits::default();
         };
         let state = HostState::read(&output).unwrap_or_default();

@@ -41,7 +41,7 @@ impl Watch<'_> {
         if self.run.is_history(context) || context.node().is_some() {
             return;
         }
-        let mut command = HostState::command(None);
+        let mut command = HostState::glance_command();
         command.kind = CommandKind::ReadingAhead;
         let readings = nodes.iter().take(self.circumstances.fan_out).map(async |node| {
             let mut there = context.clone();
@@ -58,7 +58,7 @@ impl Watch<'_> {
 
     /// `None` if the host cannot be read. A simulated host and a replay without this reading have no state.
     pub(super) async fn read_first(&self, there: &ExecutionContext, node: &NodeName) -> Option<Baseline> {
-        let command = first_command();
+        let command = first_command(HostState::glance_command());
         self.update(node, |record| record.interrupted.clear());
         if self.plan.inventory.is_simulated || !self.run.may_probe(there, node, &command) {
             return Some(Baseline::default());

@@ -72,15 +72,21 @@ impl Watch<'_> {
                 working.push(role);
             }
         }
-        let state = self.read_briefly(&there).await;
+        let state = self.read_briefly(&there, None).await;
         BeforeProbe { working, state }
     }
 
-    async fn read_briefly(&self, there: &ExecutionContext) -> Option<HostState> {
+    async fn read_briefly(&self, there: &ExecutionContext, earlier: Option<&HostState>) -> Option<HostState> {
         if self.plan.inventory.is_simulated {
             return None;
         }
-        read(&self.read_host(there, HostState::brief_command()).await.reply).ok()
+        read(
+            &self
+                .read_host(there, HostState::brief_command(earlier))
+                .await
+                .reply,
+        )
+        .ok()
     }
 
     /// Fails if the probe has restarted or ended something.
@@ -95,7 +101,9 @@ impl Watch<'_> {
         };
         let mut names = std::mem::take(&mut self.record(node).interrupted);
         if let Some(state) = before.state.filter(|_| went != Went::Unanswered)
-            && let Some(now) = self.read_briefly(&context.further("what it has changed")).await
+            && let Some(now) = self
+                .read_briefly(&context.further("what it has changed"), Some(&state))
+                .await
         {
             names = now.disturbed_since(&state);
         }
@@ -217,7 +225,7 @@ impl Watch<'_> {
             std::mem::take(&mut self.record(node).interrupted)
         } else {
             let before = first.state.clone()?;
-            let command = HostState::command(Some(&before));
+            let command = before.command_again();
             if !self.run.may_probe(&there, node, &command) {
                 return None;
             }

@@ -108,7 +108,10 @@ impl<'c> Comparison<'c> {
         }
         let node = self.node;
         let there = self.context.further(BEFORE_THE_WORK);
-        let FirstReading { reply, as_root } = self.watch.read_host(&there, first_command()).await;
+        let FirstReading { reply, as_root } = self
+            .watch
+            .read_host(&there, first_command(HostState::command()))
+            .await;
         let state = match (&reply, read(&reply)) {
             (_, Ok(state)) => Some(state),
             // The work may be the repair of a dead host.
@@ -135,9 +138,13 @@ impl<'c> Comparison<'c> {
                 by_hand.join(", ")
             ));
         }
+        // What another run has broken is not the normal state.
+        let state = match (self.watch.run.stored_state(node), state) {
+            (Some(stored), Some(now)) => Some(stored.completed_from(&now).into_owned()),
+            (stored, now) => stored.or(now),
+        };
         let baseline = Baseline {
-            // What another run has broken is not the normal state.
-            state: self.watch.run.stored_state(node).or(state).map(Rc::new),
+            state: state.map(Rc::new),
             as_root,
             commands,
             ..Baseline::default()
@@ -400,7 +407,8 @@ impl<'c> Comparison<'c> {
         if let Some(now) = unused {
             return Ok(Rc::unwrap_or_clone(now));
         }
-        let command = HostState::command(baseline.state.as_deref());
+        let before = baseline.state.as_deref();
+        let command = before.map_or_else(HostState::command, HostState::command_again);
         read(&self.watch.probe(there, command, baseline.as_root).await)
     }
 

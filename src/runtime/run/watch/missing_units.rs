@@ -1,5 +1,7 @@
 //! Starts the units that ran before the work, and that nothing else would start before the host is compared.
 
+use std::borrow::Cow;
+
 use super::comparison::Comparison;
 use super::judge::{Concern, Fault};
 use super::reading::with_user;
@@ -39,12 +41,17 @@ impl Comparison<'_> {
         else {
             return Ok(());
         };
+        // A glance has the details of a unit only once that differs.
+        let before = match &baseline.unused {
+            Some(now) => before.completed_from(now),
+            None => Cow::Borrowed(before),
+        };
         let units = before.behind_sockets().collect();
         self.start(&there, baseline, units, HostState::is_idle).await
     }
 
     fn may_read(&self, there: &ExecutionContext, before: &HostState) -> bool {
-        let command = HostState::command(Some(before));
+        let command = before.command_again();
         self.watch.run.may_probe(there, self.node, &command)
     }
 

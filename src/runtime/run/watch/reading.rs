@@ -141,8 +141,7 @@ pub(super) fn login_command() -> CommandLine {
 }
 
 /// The reading before any work. The transport prepares the new login that will follow.
-pub(super) fn first_command() -> CommandLine {
-    let mut command = HostState::command(None);
+pub(super) fn first_command(mut command: CommandLine) -> CommandLine {
     command.kind = CommandKind::BeforeNewLogin;
     command
 }

@@ -97,6 +97,12 @@ pub struct Differences<'w> {
     pub expects_fewer_programs: bool,
     /// Whether the runbook has removed a package.
     pub expects_removals: bool,
+    pub(super) memory: Memory,
+}
+
+/// What the earlier looks have shown.
+#[derive(Default)]
+pub(super) struct Memory {
     first_restarts: BTreeMap<String, u64>,
     /// The last start of each unit, and the uptime at which that was first seen.
     starts: BTreeMap<String, (Option<u64>, u64)>,
@@ -112,14 +118,24 @@ impl<'w> Differences<'w> {
             expects_fewer_ports: false,
             expects_fewer_programs: false,
             expects_removals: false,
-            first_restarts: BTreeMap::new(),
-            starts: BTreeMap::new(),
-            launches: BTreeMap::new(),
+            memory: Memory::default(),
         }
     }
 
     /// The differences, the gravest first. The caller must look for a missing address on the other hosts.
     pub fn look(&mut self, now: &HostState) -> Vec<Difference> {
+        let before = self.before.completed_from(now);
+        let mut completed = Differences {
+            before: &before,
+            memory: std::mem::take(&mut self.memory),
+            ..*self
+        };
+        let found = completed.compare(now);
+        self.memory = completed.memory;
+        found
+    }
+
+    fn compare(&mut self, now: &HostState) -> Vec<Difference> {
         let before = self.before;
         let mut found = Vec::new();
         for unit in before.lasting_units() {
@@ -208,7 +224,11 @@ impl<'w> Differences<'w> {
         let Some(unit) = now.unit(&name) else {
             return Some(Difference::Stopped(name));
         };
-        let first = *self.first_restarts.entry(name.clone()).or_insert(unit.restarts());
+        let first = *self
+            .memory
+            .first_restarts
+            .entry(name.clone())
+            .or_insert(unit.restarts());
         if unit.restarts() >= first + LOOP {
             return Some(Difference::CrashLoop(name));
         }
@@ -229,6 +249,7 @@ impl<'w> Differences<'w> {
             return None;
         }
         let seen = self
+            .memory
             .starts
             .entry(name.clone())
             .or_insert((unit.started(), now.uptime));

@@ -7,6 +7,7 @@ use super::{HostState, Unit, is_usual_daemon};
 impl HostState {
     /// The names of such applications. A program or a port is named only if its unit is not.
     pub fn disturbed_since(&self, before: &HostState) -> BTreeSet<String> {
+        let before = &*before.completed_from(self);
         let units = Vec::from_iter(before.services().filter(|it| self.has_disturbed(it)));
         let is_named = |owner: Option<String>| units.iter().any(|it| owner.as_deref() == Some(it.name()));
         let mut names = BTreeSet::from_iter(units.iter().map(|it| it.short_name().to_owned()));

@@ -3,6 +3,7 @@
 mod control_group;
 mod difference;
 mod disturbed;
+mod glance;
 mod mounts;
 mod network;
 mod ports;
@@ -26,12 +27,16 @@ use sockets::Socket;
 
 use crate::value::{CommandLine, quote};
 
-/// Defines the shell functions `all_units` and `these_units`.
+/// Defines the shell functions that show units.
 pub(crate) static UNITS_PROGRAM: LazyLock<String> =
     LazyLock::new(|| without_comments(include_str!("../shell/units.sh")));
 pub(crate) static HOST_PROGRAM: LazyLock<String> = LazyLock::new(|| {
     without_comments(concat!(
+        include_str!("../shell/stamps.sh"),
         include_str!("../shell/programs.sh"),
+        include_str!("../shell/sockets.sh"),
+        include_str!("../shell/mounts.sh"),
+        include_str!("../shell/network.sh"),
         include_str!("../shell/flaws.sh"),
         include_str!("../shell/host.sh")
     ))
@@ -87,6 +92,8 @@ pub struct HostState {
     flaws: Option<Vec<Flaw>>,
     /// What services have lately written, as `PATH:UID`.
     written: Vec<String>,
+    /// Of the files on which a slow test or a login depends, by topic. Only a glance has them.
+    stamps: BTreeMap<String, String>,
 }
 
 /// A fault that has not stopped anything yet.
@@ -102,23 +109,33 @@ pub struct Flaw {
 struct Unit(BTreeMap<String, String>);
 
 impl HostState {
-    /// The command that reads a host. It also looks at the units and written paths of an earlier reading.
-    pub fn command(earlier: Option<&HostState>) -> CommandLine {
-        let units = earlier.iter().flat_map(|it| it.lasting_units()).map(Unit::name);
-        let paths = earlier.iter().flat_map(|it| &it.written).map(String::as_str);
-        let names: String = units.chain(paths).map(|it| format!(" {}", quote(it))).collect();
-        CommandLine::from_quoted(format!(
-            "{READS_HOST}set --{names}\n{}{}",
-            *UNITS_PROGRAM, *HOST_PROGRAM
-        ))
+    /// The command that reads every detail of a host.
+    pub fn command() -> CommandLine {
+        write_command(READS_HOST, "every_detail=yes", None)
     }
 
-    /// The command that reads only what runs and listens. That takes half the time.
-    pub fn brief_command() -> CommandLine {
-        CommandLine::from_quoted(format!(
-            ": look at what runs\nonly_what_runs=yes; set --\n{}{}",
-            *UNITS_PROGRAM, *HOST_PROGRAM
-        ))
+    /// The command that asks only for the details which a later glance could not get any more.
+    pub fn glance_command() -> CommandLine {
+        write_command(READS_HOST, "", None)
+    }
+
+    /// The command that reads a host again, as closely as this reading has.
+    pub fn command_again(&self) -> CommandLine {
+        write_command(READS_HOST, "", Some(self))
+    }
+
+    /// A glance at what runs and listens.
+    pub fn brief_command(earlier: Option<&HostState>) -> CommandLine {
+        write_command(": look at what runs\n", "only_what_runs=yes", earlier)
+    }
+
+    /// The same with the details of every unit that is not systemd's own.
+    pub fn applications_command() -> CommandLine {
+        write_command(
+            ": look at the applications\n",
+            "only_what_runs=yes of_applications=yes",
+            None,
+        )
     }
 
     /// The command that reads only these units.
@@ -139,7 +156,7 @@ impl HostState {
         for line in output.trim_end().strip_suffix("\nend")?.lines() {
             if let Some(properties) = line.strip_prefix("unit ") {
                 let pairs = properties.split('\t').filter_map(|it| it.split_once('='));
-                state.units.push(Unit(
+                state.add_unit(Unit(
                     pairs.map(|(key, value)| (key.into(), value.into())).collect(),
                 ));
                 continue;
@@ -155,6 +172,7 @@ impl HostState {
                     text: words.join(" "),
                 }),
                 ["written", path] => state.written.push(path.to_owned()),
+                ["stamp", topic, stamp] => _ = state.stamps.insert(topic.into(), stamp.into()),
                 ["shutdown"] => state.is_shutdown_due = true,
                 ["linger", id, user] => _ = state.lingering.insert(id.into(), user.into()),
                 ["port", ref words @ ..] => state.ports.extend(Port::read(words)),
@@ -183,7 +201,7 @@ impl HostState {
     pub fn not_enabled(&self) -> Vec<&str> {
         let units = self.steady_units().filter(|it| it.is_started_by_hand());
         units
-            .filter(|it| it.get("UnitFileState") != "static" && !it.is_enabled())
+            .filter(|unit| !unit.is_brief() && unit.get("UnitFileState") != "static" && !unit.is_enabled())
             .map(Unit::short_name)
             .collect()
     }
@@ -198,13 +216,15 @@ impl HostState {
 
     /// Whether a boot has left one of the earlier reading's units to the run.
     pub fn has_left_out(&self, name: &str, before: &HostState) -> bool {
-        match before.unit(name).is_some_and(Unit::is_started_by_hand) {
-            true => !self.runs(name),
-            // A unit that somebody has disabled would be missing after each later boot.
-            false => self
-                .unit(name)
-                .is_some_and(|it| it.is_untried() && it.is_enabled()),
+        let before = before.completed_from(self);
+        if before.started_by_hand().any(|unit| unit == name) {
+            return !self.runs(name);
         }
+        // A unit that somebody has disabled would be missing after each later boot.
+        before.due_after_boot().any(|unit| unit == name)
+            && self
+                .unit(name)
+                .is_some_and(|unit| unit.is_untried() && unit.is_enabled())
     }
 
     /// The services that run, besides those of the operating system.
@@ -224,16 +244,21 @@ impl HostState {
     }
 
     /// The services that have started again since an earlier reading.
-    pub fn restarted_since(&self, before: &HostState) -> impl Iterator<Item = (String, RestartedUnit)> {
+    pub fn restarted_since(
+        &self,
+        before: &HostState,
+    ) -> impl Iterator<Item = (String, RestartedUnit)> + use<> {
+        let before = before.completed_from(self);
         // Each login starts some of those on demand.
         let services = before
             .services()
             .filter(|it| !it.is_on_demand() || it.is_behind_socket());
-        services.filter_map(|was| {
+        let restarted = services.filter_map(|was| {
             let unit = self.unit(was.name()).filter(|it| it.runs())?;
             let is_new = self.boot != before.boot || unit.started() != was.started();
             is_new.then(|| (unit.name().to_owned(), RestartedUnit::running(unit.restarts())))
-        })
+        });
+        restarted.collect::<Vec<_>>().into_iter()
     }
 
     pub fn flaws(&self) -> impl Iterator<Item = &Flaw> {
@@ -453,6 +478,29 @@ impl Unit {
             && !self.is_on_demand()
             && !self.is_of_user()
     }
+}
+
+/// A later reading also looks at the units and written paths of the `earlier` one.
+fn write_command(title: &str, settings: &str, earlier: Option<&HostState>) -> CommandLine {
+    let mut settings = settings.to_owned();
+    let mut arguments = String::new();
+    if let Some(earlier) = earlier {
+        settings += &format!(" earlier_boot={}", quote(&earlier.boot));
+        if earlier.is_glance() {
+            settings += &format!(" earlier={}", quote(&earlier.write_stamps()));
+        } else {
+            settings += " every_detail=yes";
+        }
+        let unstamped = earlier.lasting_units().filter(|unit| !unit.has_stamp());
+        let paths = earlier.written.iter().map(String::as_str);
+        for word in unstamped.map(Unit::name).chain(paths) {
+            arguments += &format!(" {}", quote(word));
+        }
+    }
+    CommandLine::from_quoted(format!(
+        "{title}{settings}\nset --{arguments}\n{}{}",
+        *UNITS_PROGRAM, *HOST_PROGRAM
+    ))
 }
 
 /// What a host has lost besides its units.

@@ -94,7 +94,7 @@ pub(super) fn lost_programs(watch: &mut Differences, now: &HostState) -> Vec<Dif
             continue;
         }
         let name = needed[0].name.clone();
-        let launches: &mut BTreeSet<u32> = watch.launches.entry(name.clone()).or_default();
+        let launches: &mut BTreeSet<u32> = watch.memory.launches.entry(name.clone()).or_default();
         launches.extend(young.iter().map(|it| it.id));
         found.push(if launches.len() >= needed.len() * LAUNCHES_OF_A_LOOP {
             Difference::CrashLoop(name)

@@ -1,21 +1,30 @@
 # Defines `flaws`, which prints what is wrong on a host although everything still runs, as `flaw NAME TEXT`. It also prints
 # `written PATH:UID` for what services have lately written; a later reading gets those as arguments. It needs root.
+# A glance tries only the tests that are $due, and the units that it has seen $restarted.
+is_due() { case $due in *" all "* | *" $1 "*) ;; *) return 1 ;; esac; }
+
 flaws() {
     [ -d /run/systemd/system ] && command -v timeout >/dev/null || return 0
-    uid=$(id -u) && own_name=$(uname -n) || return
+    uid=$(id -u) || return
     [ "$uid" = 0 ] || return 0
-    # The ps of BusyBox lacks these options.
-    processes=$(ps -eww -o pid= -o ppid= -o ruid= -o etimes= -o cgroup:999= -o args= 2>/dev/null) || { ! ps -V >/dev/null 2>&1; return; }
+    processes='' users='' servers=''
+    if is_due servers || is_due sshd; then
+        # The ps of BusyBox lacks these options.
+        processes=$(ps -eww -o pid= -o ppid= -o ruid= -o etimes= -o cgroup:999= -o args= 2>/dev/null) || { ! ps -V >/dev/null 2>&1; return; }
+        users=$(printf '%s\n' "$processes" | awk '$3 != 0 && $5 ~ /system[.]slice.*[.]service/ && $5 !~ /\/(systemd-|ssh|cron|dbus|polkit)/ && !seen[$3]++ { printf "%s ", $3 }') &&
+            servers=$(printf '%s\n' "$processes" | awk '$2 == 1 && $6 ~ /nginx|haproxy|sshd|apache2|httpd|named|etcd/ { $2 = $4 = $5 = ""; print }') || return
+    fi
     echo flaws
-    users=$(printf '%s\n' "$processes" | awk '$3 != 0 && $5 ~ /system[.]slice.*[.]service/ && $5 !~ /\/(systemd-|ssh|cron)/ && !seen[$3]++ { printf "%s ", $3 }') &&
-        servers=$(printf '%s\n' "$processes" | awk '$2 == 1 && $6 ~ /nginx|haproxy|sshd|apache2|httpd|named|etcd/ { $2 = $4 = $5 = ""; print }') || return
-    printf '%s\n' "$servers" | while read -r pid uid line; do [ -z "$pid" ] || test_server $line || exit; done || return
-    [ ! -e /etc/fstab ] || missing_disks </etc/fstab
-    for name in localhost "$own_name"; do
-        timeout 2 getent ahosts "$name" >/dev/null || printf '%s\n' "flaw /etc/hosts the name $name does not resolve"
-    done
-    stale_units || return
-    [ $# != 0 ] || written_paths || return
+    [ -z "$servers" ] || printf '%s\n' "$servers" | while read -r pid uid line; do test_server $line || exit; done || return
+    ! is_due disks || [ ! -e /etc/fstab ] || missing_disks </etc/fstab
+    if is_due names; then
+        own_name=$(uname -n) || return
+        for name in localhost "$own_name"; do
+            timeout 2 getent ahosts "$name" >/dev/null || printf '%s\n' "flaw /etc/hosts the name $name does not resolve"
+        done
+    fi
+    if is_due all || [ "$restarted" != ' ' ]; then stale_units || return; fi
+    [ -n "${earlier_boot-}" ] || written_paths || return
     for path; do
         case $path in /*:*) test_path "${path%:*}" "${path##*:}" ;; esac
     done
@@ -63,7 +72,7 @@ test_server() {
     '0 nginx '*' -p '*) ;;
     '0 nginx '*) must_pass "$server" -t $files && test_last_reload ;;
     '0 haproxy '*) must_pass "$server" -c $files ;;
-    '0 sshd '*) must_pass "$server" -t $files ;;
+    '0 sshd '*) ! is_due sshd || must_pass "$server" -t $files ;;
     '0 apache2 '* | '0 httpd '*) must_pass apachectl -t $files ;;
     *) case ${server##*/} in named) must_pass named-checkconf ;; etcd) test_quota "$@" ;; esac ;;
     esac
@@ -99,7 +108,10 @@ stale_units() {
     changed=$(printf '%s\n' "$changed" | awk -F / '{ sub(/[.]d$/, "", $5) } $5 ~ /^[^ ]*[^@][.]service$/ && !seen[$5]++ { print $5 }') || return
     # systemd loads a stopped unit to answer for it, which takes long after an upgrade of many.
     set --
-    for unit in $changed; do [ ! -L "/run/systemd/units/invocation:$unit" ] || set -- "$@" "$unit"; done
+    for unit in $changed; do
+        is_due all || case $restarted in *" $unit "*) ;; *) continue ;; esac
+        [ ! -L "/run/systemd/units/invocation:$unit" ] || set -- "$@" "$unit"
+    done
     [ $# != 0 ] || return 0
     # One question is enough for most hosts.
     case $(systemctl show -p NeedDaemonReload -- "$@" 2>/dev/null || echo =yes) in *=yes*) ;; *) return 0 ;; esac

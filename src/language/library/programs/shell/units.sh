@@ -38,34 +38,33 @@ show() {
         }'
 }
 
-# Prints what runs or has failed in one service manager, and those of the arguments that belong to it.
-list() {
-    listed=$(ask list-units --plain --no-legend --full) &&
-        names=$(printf '%s\n' "$listed" |
-            awk '$3 == "failed" || ($1 ~ /[.](service|socket|timer|path)$/ && $4 !~ /^(exited|elapsed)$/) { print $1 }') || return
+# Adds to $names those of the arguments that belong to the service manager of $user.
+add_names() {
     for name; do
         case $user:$name in
         :*/*) ;;
         :* | "$user:$user"/*) names="$names ${name#*/}" ;;
         esac
     done
-    show $names
 }
 
-# The arguments are units to list even if they no longer run.
-all_units() {
-    can_ask || return 0
-    list "$@" || exit 1
-    lingering=''
-    [ ! -r /var/lib/systemd/linger ] || lingering=$(ls /var/lib/systemd/linger) || exit 1
-    for user in $lingering; do
-        uid=$(id -u -- "$user" 2>/dev/null) || continue
+# Prints what runs or has failed for each lingering user. The arguments are units to list even if they no longer run.
+lingering_units() {
+    [ -r /var/lib/systemd/linger ] || return 0
+    set +f
+    for user in /var/lib/systemd/linger/*; do
+        set -f
+        [ -e "$user" ] && user=${user##*/} && uid=$(id -u -- "$user" 2>/dev/null) || continue
         echo "linger $uid $user"
         # Only root and the user see this socket.
-        [ ! -S "/run/user/$uid/systemd/private" ] || list "$@" || exit 1
+        [ -S "/run/user/$uid/systemd/private" ] || continue
+        listed=$(ask list-units --plain --no-legend --full) &&
+            names=$(printf '%s\n' "$listed" |
+                awk '$3 == "failed" || ($1 ~ /[.](service|socket|timer|path)$/ && $4 !~ /^(exited|elapsed)$/) { print $1 }') || return
+        add_names "$@"
+        show $names || return
     done
-    # Its status only says whether any unit has failed.
-    echo "systemd $(systemctl is-system-running)"
+    set -f
 }
 
 # Prints only these units, each under the name that was asked for.
