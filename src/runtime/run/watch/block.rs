@@ -7,9 +7,9 @@ use std::rc::Rc;
 
 use futures_util::future::{join, join_all};
 
-use super::Watch;
 use super::reading::{FirstReading, first_command, login_command, read};
 use super::record::{Baseline, Disturbance};
+use super::{Trial, Watch};
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
 use crate::library::HostState;
@@ -158,23 +158,39 @@ impl Watch<'_> {
         self.compare_disturbed(context, node).await
     }
 
-    /// Takes the second reading of a block, and tries a new login meanwhile.
+    /// Takes the second reading of a block. The first host of each group tries a new login meanwhile. A later one leaves
+    /// that to its comparison, and only if something has changed on which a login depends.
     async fn read_after_block(&self, context: &ExecutionContext, node: &NodeName) {
         let there = context.further("after its block");
         let as_root = self.recall(node, |record| {
             let baseline = &record.due.after_block.as_ref()?.baseline;
             baseline.state.is_some().then_some(baseline.as_root)
         });
+        let trial = Trial::Login(context.step);
+        let is_first = self.plan.inventory.groups().any(|(_, group)| {
+            group.contains(node)
+                && !self
+                    .records()
+                    .passes
+                    .by_any(&trial, |other| group.contains(other))
+        });
         let log_in = async {
             // A replay must ask where the run has asked: here, or in the comparison.
-            match as_root.filter(|_| self.run.may_probe(&there, node, &login_command())) {
+            let is_due = (is_first || self.run.is_history(&there))
+                && self.run.may_probe(&there, node, &login_command());
+            match as_root.filter(|_| is_due) {
                 Some(as_root) => self.try_login(&there, as_root).await.is_none(),
                 None => false,
             }
         };
         let (has_new_login, ()) = join(log_in, self.learn(context, node)).await;
-        if let Some(block) = &mut self.record(node).due.after_block {
-            block.baseline.has_new_login = has_new_login;
+        if has_new_login {
+            self.records().passes.add(trial, node);
+        }
+        if let Some(Disturbance { baseline, .. }) = &mut self.record(node).due.after_block {
+            let mut readings = baseline.unused.iter().zip(&baseline.state);
+            baseline.has_new_login =
+                has_new_login || (!is_first && readings.any(|(now, before)| now.lets_in_as(before)));
         }
     }
 

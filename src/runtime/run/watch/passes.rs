@@ -15,6 +15,8 @@ pub(in crate::run) enum Trial {
     SafeBlock(StepPath),
     /// What the block of this `on` has restarted has stayed up.
     StayingUp(StepId),
+    /// It has taken a new login after the block of this `on`.
+    Login(StepId),
     /// It has run a watched command since the outermost `on` began, and was read afterwards.
     Commands,
     /// Since then, too: the `watch` of the declared service with this module.

@@ -69,7 +69,7 @@ pub(in crate::run) struct Baseline {
     pub as_root: bool,
     /// The runbook's changes, which may have ended services on purpose.
     pub commands: Vec<CommandLine>,
-    /// Whether the run has logged in since the last change, as it does after a reboot.
+    /// Whether the run has logged in since the last change, as it does after a reboot, or that change cannot have harmed a login.
     pub has_new_login: bool,
     /// A reading since the last change. The comparison begins with it.
     pub unused: Option<Rc<HostState>>,
@@ -140,7 +140,7 @@ impl Records {
     /// Each outermost `on` has its own first host.
     pub fn begin_rollout(&mut self) {
         self.passes
-            .forget(|trial| matches!(trial, Trial::Commands | Trial::Watch(_)));
+            .forget(|trial| matches!(trial, Trial::Commands | Trial::Login(_) | Trial::Watch(_)));
         let marked = self.hosts.values_mut();
         for record in marked.filter(|record| record.was_failing || record.is_unchanged) {
             let record = Rc::make_mut(record);

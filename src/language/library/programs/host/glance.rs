@@ -61,6 +61,23 @@ impl HostState {
         of_units.chain(of_files).collect::<Vec<_>>().join(" ")
     }
 
+    /// Whether nothing has changed on which a login depends, as far as two glances as root can tell.
+    pub fn lets_in_as(&self, before: &HostState) -> bool {
+        let of_system = |state: &HostState| -> Vec<(String, String)> {
+            let units = state.units.iter().filter(|unit| unit.is_usual());
+            units
+                .map(|unit| (unit.name().to_owned(), unit.get("Invocation").to_owned()))
+                .collect()
+        };
+        self.is_glance()
+            && self.flaws.is_some()
+            && self.stamps == before.stamps
+            && self.network == before.network
+            && self.mounts == before.mounts
+            && self.full == before.full
+            && of_system(self) == of_system(before)
+    }
+
     /// This reading with the details that a later one has.
     pub fn completed_from(&self, later: &HostState) -> Cow<'_, HostState> {
         let mut completed = Cow::Borrowed(self);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Difference, Differences};
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(super) struct Mount {
     is_writable: bool,
     /// Whether it has no disk of its own.
