@@ -193,7 +193,9 @@ impl Context<'_> {
             true => CommandLine::from_quoted(trimmed),
             false => self.own_command(trimmed),
         };
-        if self.program.declared_at(at).is_some() || trimmed.starts_with("systemctl is-active ") {
+        if self.program.declared_at(at).is_some() {
+            command.kind = CommandKind::DeclaredHealth;
+        } else if trimmed.starts_with("systemctl is-active ") {
             command.kind = CommandKind::Health;
         }
         command.has_given_command = has_given_command;

@@ -32,15 +32,18 @@ pub struct Script {
 }
 
 impl Script {
+    /// For `sh`, as it is.
+    pub fn plain(text: &str) -> Script {
+        Script {
+            text: text.to_owned(),
+            preludes: None,
+        }
+    }
+
     /// `text` is the command itself, or what a narrow sudoers has made of it.
     pub fn new(command: &CommandLine, text: &str) -> Script {
         let body = match command.shell {
-            Shell::Sh => {
-                return Script {
-                    text: text.to_owned(),
-                    preludes: None,
-                };
-            }
+            Shell::Sh => return Script::plain(text),
             Shell::Bash => None,
             // The host's shell reports a syntax error itself.
             Shell::Checked => parse_strictly(text).ok(),

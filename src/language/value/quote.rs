@@ -109,6 +109,8 @@ pub enum CommandKind {
     Plain,
     /// It asks whether a service works. Where sudoers do not list it, it runs as the login.
     Health,
+    /// The same, by a `[services]` table of the inventory.
+    DeclaredHealth,
     /// The command of a service.
     Service,
     /// The start of a service that is not ready until its peers start, too.
@@ -122,6 +124,14 @@ pub enum CommandKind {
 }
 
 impl CommandKind {
+    pub fn is_of_inventory(self) -> bool {
+        self == CommandKind::DeclaredHealth
+    }
+
+    pub fn asks_for_health(self) -> bool {
+        matches!(self, CommandKind::Health | CommandKind::DeclaredHealth)
+    }
+
     pub fn is_of_service(self) -> bool {
         matches!(self, CommandKind::Service | CommandKind::StartWithPeers)
     }

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::failure::Lost;
 use super::host_key::{Learnt, Watcher, describe_loss};
 use super::kept_shell::{Heard, KeptShells, Question, Session};
-use super::reply::Reply;
+use super::reply::{DRAIN_TIME, LONGEST_DRAIN, Reply};
 use crate::transport::input::Pieces;
 
 /// How long connections may take and be silent.
@@ -35,11 +35,6 @@ impl Limits {
     }
 }
 
-/// How long the output may be silent once the command has ended: what it left running in the
-/// background may hold the stream open for ever.
-const DRAIN_TIME: Duration = Duration::from_millis(500);
-/// How long the output may go on after the command in all.
-const LONGEST_DRAIN: Duration = Duration::from_secs(5);
 /// How often a channel is asked for again when the host has none left and none is in use here.
 const CHANNEL_ATTEMPTS: u32 = 6;
 /// The wait before the second attempt; each further one waits twice as long.

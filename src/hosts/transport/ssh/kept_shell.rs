@@ -1,4 +1,4 @@
-//! A shell that stays open on a host, so that a question costs a fork, and no channel, login shell or sudo.
+//! A shell that stays open on a host, so that a request costs a fork, and no channel or login shell.
 //!
 //! A connection has one for the login and one for root, each opened at its first use. A shell takes one request at a
 //! time. Whenever it cannot, the request gets a channel of its own.
@@ -11,14 +11,16 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::failure::Lost;
-use super::reply::Reply;
-use super::text::{new_mark, write_kept_shell, write_request};
+use super::reply::{DRAIN_TIME, LONGEST_DRAIN, Reply};
+use super::text::{new_mark, write_end, write_kept_shell, write_request};
 use crate::transport::capture::MarkedCapture;
 
 /// A start-up file may wait for input, which a channel of its own would not give it.
 const LONGEST_START: Duration = Duration::from_secs(5);
 /// A start-up file may have redirected the errors, so that their mark never comes.
 const LONGEST_LAG: Duration = Duration::from_millis(500);
+/// After this, a shell must answer once more before it gets a change.
+const FRESH: Duration = Duration::from_secs(1);
 /// A host that is gone needs no farewell.
 const FAREWELL: Duration = Duration::from_millis(200);
 
@@ -40,12 +42,17 @@ pub(super) enum Heard {
     End(Option<i32>),
 }
 
-/// A probe for a shell.
+/// A request for a shell.
 pub(super) struct Question<'q> {
-    pub command: &'q str,
+    /// It prints the mark that the reply waits for.
+    pub text: &'q str,
+    pub input: Option<&'q str>,
+    /// Which of the two shells gets it.
     pub as_root: bool,
-    /// What the reply waits for before the command's output.
-    pub mark: &'q str,
+    /// A probe may be repeated, and killed. A change must not be.
+    pub is_change: bool,
+    /// Whether it may leave a process behind that holds its output.
+    pub may_linger: bool,
     pub limit: Duration,
 }
 
@@ -57,9 +64,22 @@ pub(super) struct KeptShells {
 
 #[derive(Default)]
 pub(super) struct KeptShell {
-    /// Locked during a request, which takes the session out: if it is given up, the session ends with it.
-    session: Mutex<Option<Box<dyn Session>>>,
+    /// Locked during a request, which takes the shell out: if it is given up, the shell ends with it.
+    idle: Mutex<Option<OpenShell>>,
     is_unfit: Cell<bool>,
+}
+
+struct OpenShell {
+    session: Box<dyn Session>,
+    has_setsid: bool,
+    answered_at: Instant,
+}
+
+/// Why a shell has brought no reply.
+enum Miss {
+    /// The command has certainly not begun, or may be repeated.
+    NeedsChannel,
+    Lost(Lost),
 }
 
 impl KeptShells {
@@ -67,7 +87,7 @@ impl KeptShells {
         if question.as_root { &self.root } else { &self.login }
     }
 
-    /// `open` starts a program. `None` if the question needs a channel; its command has then not begun.
+    /// `open` starts a program. `None` if the question needs a channel.
     ///
     /// `silence` is how long a living connection may take to answer.
     pub async fn ask(
@@ -77,48 +97,31 @@ impl KeptShells {
         silence: Duration,
         open: impl AsyncFnOnce(&str) -> Result<Box<dyn Session>, Lost>,
     ) -> Option<Result<Reply, Lost>> {
-        let shell = self.of(question);
-        let mut slot = shell.session.try_lock().ok().filter(|_| !shell.is_unfit.get())?;
-        let mut session = match slot.take() {
-            Some(session) => session,
-            None => match start(question, &mut reply, open).await {
-                Ok(Some(session)) => session,
+        let kept = self.of(question);
+        let mut slot = kept.idle.try_lock().ok().filter(|_| !kept.is_unfit.get())?;
+        let mut shell = match slot.take() {
+            Some(shell) => shell,
+            None => match OpenShell::start(question, &mut reply, open).await {
+                Ok(Some(shell)) => shell,
                 Ok(None) => {
-                    shell.is_unfit.set(true);
+                    kept.is_unfit.set(true);
                     // If sudo has refused, that is the answer. A second try would be another incident in its log.
                     return reply.status.is_some().then_some(Ok(reply));
                 }
                 Err(lost) => return Some(Err(lost)),
             },
         };
-        let end = new_mark();
-        let mut streams = Streams::until(&end);
-        let request = write_request(question.command, question.mark, &end);
-        let begun = timeout(silence, async {
-            session.write(request).await;
-            let has_begun = |_: &Streams, reply: &Reply| reply.output.is_begun();
-            streams.read(&mut *session, &mut reply, has_begun).await
-        });
-        match begun.await {
-            Ok(Ok(())) => {}
-            // Somebody has ended the shell meanwhile, or its connection.
-            Ok(Err(_)) => return None,
-            Err(_) => return Some(Err(Lost::silent_for(silence))),
+        if question.is_change && !shell.has_setsid {
+            *slot = Some(shell).filter(|_| !kept.is_unfit.get());
+            return None;
         }
-        let ended = streams.read(&mut *session, &mut reply, |streams, _| streams.have_ended());
-        match timeout(question.limit, ended).await {
-            Ok(Ok(())) => {}
-            Ok(Err(_)) => return Some(Err(Lost::Unknown("the connection was closed".to_owned()))),
-            Err(_) => {
-                let _ = timeout(FAREWELL, session.kill()).await;
-                return Some(Err(Lost::Late));
-            }
+        match shell.exchange(question, &mut reply, silence).await {
+            Ok(()) => {}
+            Err(Miss::NeedsChannel) => return None,
+            Err(Miss::Lost(lost)) => return Some(Err(lost)),
         }
-        reply.status = streams.output.status();
-        reply.is_complete = true;
-        if !shell.is_unfit.get() {
-            *slot = Some(session);
-        }
+        // A shell whose output something still holds would not read the next request.
+        *slot = Some(shell).filter(|_| reply.is_complete && !kept.is_unfit.get());
         Some(Ok(reply))
     }
 
@@ -135,13 +138,13 @@ impl KeptShells {
 
 impl KeptShell {
     pub fn is_idle(&self) -> bool {
-        self.session.try_lock().is_ok_and(|slot| slot.is_some())
+        self.idle.try_lock().is_ok_and(|slot| slot.is_some())
     }
 
     /// Ends the shell if it is idle, and says whether it was. The next request opens another.
     pub async fn close(&self) -> bool {
-        let idle = self.session.try_lock().ok().and_then(|mut slot| slot.take());
-        let Some(mut session) = idle else {
+        let idle = self.idle.try_lock().ok().and_then(|mut slot| slot.take());
+        let Some(OpenShell { mut session, .. }) = idle else {
             return false;
         };
         let _ = timeout(FAREWELL, async {
@@ -153,55 +156,155 @@ impl KeptShell {
     }
 }
 
-/// Opens a shell, and waits until it reads requests. Until then, what it reads may be a start-up file's input.
-///
-/// `None` if this login cannot keep one. If it has ended, `reply` has its status and what it printed.
-async fn start(
-    question: &Question<'_>,
-    reply: &mut Reply,
-    open: impl AsyncFnOnce(&str) -> Result<Box<dyn Session>, Lost>,
-) -> Result<Option<Box<dyn Session>>, Lost> {
-    let ready = new_mark();
-    let mut session = open(&write_kept_shell(&ready, question.as_root)).await?;
-    let mut streams = Streams::until(&ready);
-    let deadline = Instant::now() + question.limit;
-    let started = async {
-        let has_output = |streams: &Streams, _: &Reply| streams.output.has_ended();
-        let output = timeout(LONGEST_START, streams.read(&mut *session, reply, has_output));
-        if let Err(status) = output.await.ok()? {
-            return Some(Err(status));
+impl OpenShell {
+    /// Opens a shell, and waits until it reads requests. Until then, what it reads may be a start-up file's input.
+    ///
+    /// `None` if this login cannot keep one. If it has ended, `reply` has its status and what it printed.
+    async fn start(
+        question: &Question<'_>,
+        reply: &mut Reply,
+        open: impl AsyncFnOnce(&str) -> Result<Box<dyn Session>, Lost>,
+    ) -> Result<Option<OpenShell>, Lost> {
+        let mark = new_mark();
+        let mut session = open(&write_kept_shell(&mark, question.as_root)).await?;
+        let mut streams = Streams::new(&mark);
+        let started = async {
+            let output = streams.read(&mut *session, reply, |streams| streams.output.has_said("end"));
+            if let Err(status) = timeout(LONGEST_START, output).await.ok()? {
+                return Some(Err(status));
+            }
+            let errors = streams.read(&mut *session, reply, Streams::have_ended);
+            timeout(LONGEST_LAG, errors).await.ok()
+        };
+        match timeout(question.limit, started).await.map_err(|_| Lost::Late)? {
+            Some(Ok(())) => {
+                return Ok(Some(OpenShell {
+                    session,
+                    has_setsid: streams.output.has_said("setsid"),
+                    answered_at: Instant::now(),
+                }));
+            }
+            Some(Err(status)) if !streams.output.has_said("end") => {
+                streams.flush(reply);
+                reply.status = status;
+                reply.is_complete = true;
+            }
+            _ => {}
         }
-        let errors = streams.read(&mut *session, reply, |streams, _| streams.have_ended());
-        timeout(LONGEST_LAG, errors).await.ok()
-    };
-    match timeout_at(deadline, started).await.map_err(|_| Lost::Late)? {
-        Some(Ok(())) => return Ok(Some(session)),
-        Some(Err(status)) if !streams.output.has_ended() => {
-            streams.flush(reply);
-            reply.status = status;
-            reply.is_complete = true;
-        }
-        _ => {}
+        Ok(None)
     }
-    Ok(None)
+
+    async fn exchange(
+        &mut self,
+        question: &Question<'_>,
+        reply: &mut Reply,
+        silence: Duration,
+    ) -> Result<(), Miss> {
+        // A change that is sent over a dead connection has an unknown outcome, so find that out first.
+        if question.is_change && self.answered_at.elapsed() > FRESH {
+            let mark = new_mark();
+            let request = write_end(&mark) + "\n";
+            let mut streams = Streams::new(&mark);
+            self.send_harmless(request, &mut streams, reply, Streams::have_ended, silence)
+                .await?;
+        }
+        let mark = new_mark();
+        let request = write_request(question.text, question.input, question.may_linger, &mark);
+        let mut streams = Streams::new(&mark);
+        let mut deadline = Instant::now() + question.limit;
+        if question.is_change {
+            let written = timeout_at(deadline, self.session.write(request));
+            written.await.map_err(|_| Miss::Lost(Lost::Late))?;
+        } else {
+            let has_begun = |streams: &Streams| streams.output.has_said("begun");
+            self.send_harmless(request, &mut streams, reply, has_begun, silence)
+                .await?;
+            deadline = Instant::now() + question.limit;
+        }
+        let has_status = |streams: &Streams| streams.output.status().is_some();
+        match timeout_at(deadline, streams.read(&mut *self.session, reply, has_status)).await {
+            Ok(Ok(())) => {}
+            // The host has reported the end of the shell, so all of its output has come.
+            Ok(Err(Some(_))) if !streams.output.has_said("begun") => return Err(Miss::NeedsChannel),
+            Ok(Err(_)) => return Err(Miss::Lost(Lost::Unknown("the connection was closed".to_owned()))),
+            Err(_) => {
+                if !question.is_change {
+                    let _ = timeout(FAREWELL, self.session.kill()).await;
+                }
+                return Err(Miss::Lost(Lost::Late));
+            }
+        }
+        reply.status = streams.output.status();
+        self.drain(&mut streams, reply, question).await?;
+        self.answered_at = Instant::now();
+        Ok(())
+    }
+
+    /// Sends what may be sent twice, and reads until that `is_answered`.
+    async fn send_harmless(
+        &mut self,
+        request: String,
+        streams: &mut Streams,
+        reply: &mut Reply,
+        is_answered: impl Fn(&Streams) -> bool,
+        silence: Duration,
+    ) -> Result<(), Miss> {
+        let answered = timeout(silence, async {
+            self.session.write(request).await;
+            streams.read(&mut *self.session, reply, is_answered).await
+        });
+        match answered.await {
+            Ok(Ok(())) => Ok(()),
+            // Somebody has ended the shell meanwhile, or its connection.
+            Ok(Err(_)) => Err(Miss::NeedsChannel),
+            Err(_) => Err(Miss::Lost(Lost::silent_for(silence))),
+        }
+    }
+
+    /// Reads the output that the status has overtaken. What lingers may hold it open for ever.
+    async fn drain(
+        &mut self,
+        streams: &mut Streams,
+        reply: &mut Reply,
+        question: &Question<'_>,
+    ) -> Result<(), Miss> {
+        let (pause, longest) = if question.may_linger {
+            (DRAIN_TIME, LONGEST_DRAIN)
+        } else {
+            (question.limit, question.limit)
+        };
+        let deadline = Instant::now() + longest;
+        while !streams.have_ended() {
+            let heard = timeout_at(deadline.min(Instant::now() + pause), self.session.listen()).await;
+            if !heard.is_ok_and(|heard| streams.take(heard, reply).is_ok()) {
+                break;
+            }
+        }
+        reply.is_complete = streams.have_ended();
+        if !reply.is_complete && !question.may_linger {
+            return Err(Miss::Lost(Lost::Unknown("the connection was closed".to_owned())));
+        }
+        streams.flush(reply);
+        Ok(())
+    }
 }
 
-/// Both streams of a shell, up to a line that begins with a mark.
+/// Both streams of a shell during one request. The shell's own lines begin with a mark.
 struct Streams {
     output: Stream,
     errors: Stream,
 }
 
 impl Streams {
-    fn until(mark: &str) -> Streams {
+    fn new(mark: &str) -> Streams {
         Streams {
-            output: Stream::until(mark),
-            errors: Stream::until(mark),
+            output: Stream::new(mark),
+            errors: Stream::new(mark),
         }
     }
 
     fn have_ended(&self) -> bool {
-        self.output.has_ended() && self.errors.has_ended()
+        self.output.has_said("end") && self.errors.has_said("end")
     }
 
     /// Fails with the status of the shell if that ends first.
@@ -209,14 +312,19 @@ impl Streams {
         &mut self,
         session: &mut dyn Session,
         reply: &mut Reply,
-        is_enough: impl Fn(&Streams, &Reply) -> bool,
+        is_enough: impl Fn(&Streams) -> bool,
     ) -> Result<(), Option<i32>> {
-        while !is_enough(self, reply) {
-            match session.listen().await {
-                Heard::Output(bytes) => self.output.take(&bytes, &mut reply.output),
-                Heard::Errors(bytes) => self.errors.take(&bytes, &mut reply.errors),
-                Heard::End(status) => return Err(status),
-            }
+        while !is_enough(self) {
+            self.take(session.listen().await, reply)?;
+        }
+        Ok(())
+    }
+
+    fn take(&mut self, heard: Heard, reply: &mut Reply) -> Result<(), Option<i32>> {
+        match heard {
+            Heard::Output(bytes) => self.output.take(&bytes, &mut reply.output),
+            Heard::Errors(bytes) => self.errors.take(&bytes, &mut reply.errors),
+            Heard::End(status) => return Err(status),
         }
         Ok(())
     }
@@ -229,42 +337,48 @@ impl Streams {
 
 struct Stream {
     mark: Vec<u8>,
-    /// What may be the beginning of the mark, or else the mark and what follows it.
+    /// What may be the beginning of a line of the shell.
     held: Vec<u8>,
+    /// Those lines, without the mark.
+    said: Vec<String>,
 }
 
 impl Stream {
-    fn until(mark: &str) -> Stream {
+    fn new(mark: &str) -> Stream {
         Stream {
-            mark: mark.as_bytes().to_vec(),
+            mark: format!("{mark} ").into_bytes(),
             held: Vec::new(),
+            said: Vec::new(),
         }
     }
 
-    /// Passes on what is surely before the mark.
+    /// Passes on what surely belongs to the command.
     fn take(&mut self, bytes: &[u8], capture: &mut MarkedCapture) {
         self.held.extend_from_slice(bytes);
-        let may_be_mark = |start: &usize| {
-            let rest = &self.held[*start..];
-            rest.starts_with(&self.mark) || self.mark.starts_with(rest)
-        };
-        let sure = (0..self.held.len()).find(may_be_mark).unwrap_or(self.held.len());
-        capture.push(&self.held[..sure]);
-        self.held.drain(..sure);
+        while !self.has_said("end") {
+            let may_be_mark = |start: &usize| {
+                let rest = &self.held[*start..];
+                rest.starts_with(&self.mark) || self.mark.starts_with(rest)
+            };
+            let sure = (0..self.held.len()).find(may_be_mark).unwrap_or(self.held.len());
+            capture.push(&self.held[..sure]);
+            self.held.drain(..sure);
+            let Some(length) = self.held.iter().position(|byte| *byte == b'\n') else {
+                return;
+            };
+            self.said
+                .push(String::from_utf8_lossy(&self.held[self.mark.len()..length]).into_owned());
+            self.held.drain(..=length);
+        }
+        self.held.clear();
     }
 
-    /// What follows the mark on its line, once that is whole.
-    fn last_words(&self) -> Option<&[u8]> {
-        let rest = self.held.strip_prefix(self.mark.as_slice())?;
-        let length = rest.iter().position(|byte| *byte == b'\n')?;
-        Some(&rest[..length])
-    }
-
-    fn has_ended(&self) -> bool {
-        self.last_words().is_some()
+    fn has_said(&self, word: &str) -> bool {
+        self.said.iter().any(|line| line == word)
     }
 
     fn status(&self) -> Option<i32> {
-        str::from_utf8(self.last_words()?).ok()?.trim().parse().ok()
+        let mut lines = self.said.iter();
+        lines.find_map(|line| line.strip_prefix("status ")?.parse().ok())
     }
 }

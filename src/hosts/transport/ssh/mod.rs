@@ -3,8 +3,8 @@
 //! What a host's configuration means is asked of the real client (`client`), once for hosts that
 //! it cannot tell apart (`classes`). What of it this process covers (`coverage`), it does by
 //! itself: one connection a host (`establish`), with its channels (`connection`). Everything
-//! else is left to the system's `ssh`, host by host (`openssh`). With either client, quorate's own questions go
-//! through a shell that stays (`kept_shell`), and any other command gets a channel.
+//! else is left to the system's `ssh`, host by host (`openssh`). With either client, checks and changes go
+//! through a shell that stays (`kept_shell`). A user's probe, and whatever has input or a file, gets a channel.
 //!
 //! A command has one of three ends. Whatever goes wrong before it is sent means that it did not
 //! run; so does a login shell that ends before the mark which `sh` writes first (`text`).
@@ -55,7 +55,7 @@ use crate::inventory::{
 };
 use crate::library::{UNIT_PROGRAM, searches_processes};
 use crate::messages;
-use crate::shell::{Script, WARNING_MARK, correct_status};
+use crate::shell::{Script, WARNING_MARK, correct_status, only_looks, suits_any_shell};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
 use client::Target;
 use failure::Lost;
@@ -68,13 +68,21 @@ use retry::CutHosts;
 use sudoers::{IS_LIMITED, WITH_ROOT, calls_program, lacks_password, split_command};
 use target::aim;
 pub(crate) use target::ssh_words;
-use text::{As, LONGEST, is_plain_command, new_mark, write_sent, write_unlogged};
+use text::{As, LONGEST, is_plain_command, new_mark, write_change, write_probe, write_sent, write_unlogged};
 
 /// How often the password of `sudo` is asked for.
 const ATTEMPTS: usize = 3;
 
 /// A longer command goes through standard input, since sudo logs all its arguments.
 const LONGEST_LOGGED: usize = 300;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ShellUse {
+    /// It runs in the shell of its user, so that it needs no sudo.
+    Check,
+    /// It runs in the login's shell, with its own sudo and so its own line in sudo's log.
+    Change,
+}
 
 /// How hosts are reached, beside what the inventory says.
 pub struct SshOptions {
@@ -205,8 +213,13 @@ impl SshTransport {
     /// All that `sh` gets for the command of a request, and its input. `text` is the command, or what a narrow sudoers
     /// has made of it.
     fn complete(&self, request: &Request, text: &str, who: As) -> Result<(String, Option<Input>), String> {
-        let (mut script, mut code, mut lines) =
-            (Script::new(&request.command, text), String::new(), String::new());
+        let mut script = if is_plain_look(request) {
+            Script::plain(text)
+        } else {
+            Script::new(&request.command, text)
+        };
+        let mut code = String::new();
+        let mut lines = String::new();
         if who == As::RootByProgram {
             code.push_str(WITH_ROOT);
         }
@@ -502,15 +515,46 @@ impl SshTransport {
         Ok((link, false))
     }
 
-    /// Whether a request may go through a shell that stays. A change and a user's probe keep their own sudo, and so
-    /// their own lines in its log. A new login must show that sudo still works.
-    fn fits_shell(&self, request: &Request, who: As) -> bool {
-        request.purpose == Purpose::Probe
-            && matches!(who, As::Login | As::Root)
-            && !request.command.is_own
-            && request.command.kind != CommandKind::NewLogin
-            && request.output_file.is_none()
-            && self.passthrough.is_none()
+    /// Which shell that stays may take a request. A user's probe needs a channel, which can be killed at its limit, and a
+    /// new login must show that sudo still works.
+    fn shell_for(&self, request: &Request, who: As) -> Option<ShellUse> {
+        let command = &request.command;
+        if request.output_file.is_some()
+            || request.may_disconnect
+            || self.passthrough.is_some()
+            || command.kind == CommandKind::NewLogin
+            || who == As::RootByPassword
+        {
+            return None;
+        }
+        let is_check = !command.is_own || command.kind.is_of_inventory();
+        match request.purpose {
+            Purpose::Act => Some(ShellUse::Change),
+            Purpose::Probe => (is_check && who != As::RootByProgram).then_some(ShellUse::Check),
+        }
+    }
+
+    /// What a login shell gets for a command, and a line that must come first in its input.
+    fn write_for_login(
+        &self,
+        request: &Request,
+        command: &str,
+        check: &str,
+        who: As,
+    ) -> Result<(String, Option<String>), Lost> {
+        let (sent, line) = if matches!(who, As::Root | As::RootByPassword) && command.len() > LONGEST_LOGGED {
+            let (sent, line) = write_unlogged(&self.label(&request.command), command, &self.mark, who);
+            (sent, Some(line))
+        } else {
+            (write_sent(check, command, &self.mark, who), None)
+        };
+        if sent.len() > LONGEST {
+            return Err(Lost::NotRun(format!(
+                "the command is {} bytes long after quoting; the limit is {LONGEST}",
+                sent.len()
+            )));
+        }
+        Ok((sent, line))
     }
 
     /// Sends a command; a connection that is found dead before it is sent is made anew, once.
@@ -530,45 +574,32 @@ impl SshTransport {
         let text = split
             .as_ref()
             .map_or(request.command.as_str(), |split| &split.text);
-        let (mut command, mut input) = self.complete(request, text, who).map_err(Lost::NotRun)?;
-        if is_relayed(request) {
-            command = relay_output(&command);
-        }
-        let question = Question {
-            command: &command,
-            as_root: who == As::Root,
-            mark: &self.mark,
-            limit: request.limit,
-        };
-        let fits_shell = input.is_none() && self.fits_shell(request, who);
-        let sent = if matches!(who, As::Root | As::RootByPassword) && command.len() > LONGEST_LOGGED {
-            let (sent, line) = write_unlogged(&self.label(&request.command), &command, &self.mark, who);
-            let input = input.get_or_insert_with(|| Secret::new("").into());
-            input.text = Secret::new(line + input.text.reveal());
-            sent
-        } else {
-            let check = split.as_ref().map_or("", |split| &split.check);
-            write_sent(check, &command, &self.mark, who)
-        };
-        let input = input.as_ref();
-        if sent.len() > LONGEST {
-            return Err(Lost::NotRun(format!(
-                "the command is {} bytes long after quoting; the limit is {LONGEST}",
-                sent.len()
-            )));
-        }
+        let (command, input) = self.complete(request, text, who).map_err(Lost::NotRun)?;
+        let check = split.as_ref().map_or("", |split| &split.check);
         let mut is_second = false;
         loop {
             let (link, is_extra) = self.link_for(target, request).await.map_err(Lost::NotRun)?;
             let mut answer = None;
-            if fits_shell {
-                answer = link
-                    .ask(&question, Reply::new(&self.mark, &self.tee, request))
-                    .await;
+            if input.is_none() {
+                answer = self
+                    .send_to_shell(&link, request, &command, check, who)
+                    .await
+                    .transpose();
             }
             let ended = match answer {
                 Some(answer) => answer,
-                None => self.send_on_channel(&link, request, &sent, input, password).await,
+                None => {
+                    let relayed = is_relayed(request).then(|| relay_output(&command));
+                    let (sent, line) =
+                        self.write_for_login(request, relayed.as_ref().unwrap_or(&command), check, who)?;
+                    let mut input = input.clone();
+                    if let Some(line) = line {
+                        let input = input.get_or_insert_with(|| Secret::new("").into());
+                        input.text = Secret::new(line + input.text.reveal());
+                    }
+                    self.send_on_channel(&link, request, &sent, input.as_ref(), password)
+                        .await
+                }
             };
             if is_extra {
                 link.close().await;
@@ -585,6 +616,41 @@ impl SshTransport {
                 ended => return ended,
             }
         }
+    }
+
+    /// `None` if the command needs a channel.
+    async fn send_to_shell(
+        &self,
+        link: &Link,
+        request: &Request,
+        command: &str,
+        check: &str,
+        who: As,
+    ) -> Result<Option<Reply>, Lost> {
+        let Some(usage) = self.shell_for(request, who) else {
+            return Ok(None);
+        };
+        let is_change = usage == ShellUse::Change;
+        let (text, input) = if is_change {
+            let (sent, line) = self.write_for_login(request, command, check, who)?;
+            (
+                write_change(&sent, who != As::Root && request.command.is_own),
+                line,
+            )
+        } else {
+            (write_probe(command, &self.mark, who), None)
+        };
+        let question = Question {
+            text: &text,
+            input: input.as_deref(),
+            as_root: who == As::Root && !is_change,
+            is_change,
+            may_linger: is_change || (request.command.is_own && !is_plain_look(request)),
+            limit: request.limit,
+        };
+        let mut reply = Reply::new(&self.mark, &self.tee, request);
+        reply.remark = remark_on_open_output(request, true);
+        link.ask(&question, reply).await.transpose()
     }
 
     async fn send_on_channel(
@@ -724,6 +790,16 @@ impl SshTransport {
     fn has_secret(&self, command: &CommandLine) -> bool {
         !command.secrets.is_empty() || self.inventory.secrets().occur_in(command.as_str())
     }
+}
+
+/// Whether a check of the inventory is one call of a program that only looks, which needs neither bash nor pipes.
+fn is_plain_look(request: &Request) -> bool {
+    let text = request.command.as_str();
+    request.purpose == Purpose::Probe
+        && request.command.kind.is_of_inventory()
+        && is_plain_command(text)
+        && suits_any_shell(text)
+        && only_looks(text)
 }
 
 fn needs_shell(command: &CommandLine) -> String {

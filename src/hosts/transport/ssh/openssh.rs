@@ -26,15 +26,11 @@ use super::connection::Limits;
 use super::failure::{Failure, Lost, while_busy};
 use super::kept_shell::{self, Heard, KeptShells, Question};
 use super::questions::{Dialogue, Questions, SOCKET_VARIABLE};
-use super::reply::Reply;
+use super::reply::{DRAIN_TIME, LONGEST_DRAIN, Reply};
 use super::text::{new_mark, write_guarded};
 use crate::transport::capture::MarkedCapture;
 use crate::transport::input::Pieces;
 
-/// How long the output may be silent once the command has ended.
-const DRAIN_TIME: Duration = Duration::from_millis(500);
-/// How long the output may go on after the command in all.
-const LONGEST_DRAIN: Duration = Duration::from_secs(5);
 /// How long an answer of the master on this machine may take.
 const MASTER_TIME: Duration = Duration::from_secs(2);
 /// The host takes a moment to notice that a shell has ended.

@@ -1,6 +1,7 @@
 //! What came back of a command, and what it means.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::failure::Lost;
 use super::text::MARK_BEGINS;
@@ -9,6 +10,12 @@ use crate::shell::WARNING_MARK;
 use crate::transport::capture::MarkedCapture;
 use crate::transport::tee::TeedStream;
 use crate::transport::{Outcome, Purpose, Request, Tee};
+
+/// How long the output may be silent once the command has ended: what it left running in the background may hold the
+/// stream open for ever.
+pub(super) const DRAIN_TIME: Duration = Duration::from_millis(500);
+/// How long the output may go on after the command in all.
+pub(super) const LONGEST_DRAIN: Duration = Duration::from_secs(5);
 
 /// A command's streams and status as they came.
 pub(super) struct Reply {

@@ -1,7 +1,7 @@
 //! Commands for a login whose sudoers allow single commands, but no shell.
 
 use crate::shell::{ProgramCall, find_program_calls};
-use crate::value::{CommandKind, CommandLine, Privilege, quote};
+use crate::value::{CommandLine, Privilege, quote};
 
 /// Succeeds if sudo allows something without a password, and no shell even with one.
 pub(super) const IS_LIMITED: &str = "sudo -n -l >/dev/null && ! sudo -n -l sh -c true >/dev/null";
@@ -19,7 +19,7 @@ pub(super) struct SplitCommand {
 /// `None` if the command needs a root shell.
 pub(super) fn split_command(command: &CommandLine) -> Option<SplitCommand> {
     let (calls, is_equivalent) = find_program_calls(command.as_str());
-    let is_strict = command.privilege != Privilege::RootWherePermitted && command.kind != CommandKind::Health;
+    let is_strict = command.privilege != Privilege::RootWherePermitted && !command.kind.asks_for_health();
     if is_strict && !is_equivalent {
         return None;
     }

@@ -72,25 +72,65 @@ pub(super) fn write_unlogged(label: &str, command: &str, mark: &str, who: As) ->
     )
 }
 
-/// What is sent to the login shell for a shell that stays. It writes `ready` to both streams before it reads.
+/// What is sent to the login shell for a shell that stays. It reports to both streams before it reads.
 ///
 /// It waits in `/`, so that the login's folder can be unmounted, and has that folder in `$1`.
-pub(super) fn write_kept_shell(ready: &str, as_root: bool) -> String {
-    let shell = format!("echo {ready} >&2 && echo {ready} && exec sh -s \"$1\"");
+pub(super) fn write_kept_shell(mark: &str, as_root: bool) -> String {
+    let shell = format!(
+        "command -v setsid >/dev/null && echo {mark} setsid; {} && exec sh -s \"$1\"",
+        write_end(mark)
+    );
     let start = if as_root {
         as_root_anywhere(&format!(": quorate reads this host; {shell}"))
     } else {
-        format!("PATH=$PATH:/usr/sbin:/sbin; exec sh -c {}", quote(&shell))
+        format!("exec sh -c {}", quote(&shell))
     };
     write_shell_words(&format!("folder=$PWD; cd /; {start} sh \"$folder\""))
 }
 
-/// A command for such a shell. It is one compound command, so a request that is cut short does nothing.
-pub(super) fn write_request(command: &str, mark: &str, end: &str) -> String {
-    let marked = with_mark(&format!("eval {}", quote(command)), mark);
-    format!(
-        "{{ (cd \"$1\" 2>/dev/null; set --; {marked}) </dev/null; echo \"{end} $?\"; echo {end} >&2; }}\n"
-    )
+pub(super) fn write_end(mark: &str) -> String {
+    format!("echo {mark} end >&2 && echo {mark} end")
+}
+
+/// A probe for such a shell.
+pub(super) fn write_probe(command: &str, mark: &str, who: As) -> String {
+    let path = if who == As::Login {
+        "PATH=$PATH:/usr/sbin:/sbin; "
+    } else {
+        ""
+    };
+    with_mark(&format!("{path}eval {}", quote(command)), mark)
+}
+
+/// A change for the login's shell, from what a channel would get. As there, it has a session of its own, which a signal to
+/// the shell's group does not reach. `by_login_shell`: it sees what an earlier change has done to the start-up files.
+pub(super) fn write_change(sent: &str, by_login_shell: bool) -> String {
+    if by_login_shell {
+        return format!("SHLVL=0 exec setsid \"$SHELL\" -c {}", quote(sent));
+    }
+    format!("exec setsid {}", sent.strip_prefix("exec ").unwrap_or(sent))
+}
+
+/// One compound command, so that a request that is cut short does nothing. Its own lines begin with the mark.
+///
+/// What `may_linger` may leave a process behind that holds its output. It gets pipes of its own, whose readers drop that
+/// output once the connection has closed. The status may then overtake the output.
+pub(super) fn write_request(text: &str, input: Option<&str>, may_linger: bool, mark: &str) -> String {
+    let command = format!("(cd \"$1\" 2>/dev/null; set --; {text})");
+    let command = match input {
+        Some(input) => format!("printf %s {} | {command}", quote(input)),
+        None => format!("{command} </dev/null"),
+    };
+    let status = format!("echo \"{mark} status $?\"");
+    let body = if may_linger {
+        let relay = "{ trap '' PIPE; command -p cat || command -p cat >/dev/null; }";
+        // What the shell says of a command that a signal has ended is not the command's word.
+        let command = format!("{{ {command} 2>&5 3>&- 4>&- 5>&-; {status} >&4; }} 5>&1 >&3 2>/dev/null");
+        format!("{{ {{ {command} | {relay} >&2 2>/dev/null 3>&-; }} 3>&1 | {relay} 2>/dev/null; }} 4>&1")
+    } else {
+        format!("{command}; {status}")
+    };
+    format!("{{ echo {mark} begun; {body}; {}; }}\n", write_end(mark))
 }
 
 fn with_mark(command: &str, mark: &str) -> String {
