@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use futures_util::future::join;
 use futures_util::stream::{self, StreamExt};
 use serde::Serialize;
 
@@ -17,7 +18,7 @@ use crate::plan::{DEFAULT_FAN_OUT, Forecast, INSTALLATION, Plan, PlannedChange, 
 use crate::run::{Inspector, Overrides, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
-use crate::value::{CommandLine, Truth, quote};
+use crate::value::{CommandKind, CommandLine, Truth, quote};
 pub(super) const SUDO_LIMIT: Duration = Duration::from_secs(30);
 /// Exits with 0 if the login may manage services, with 2 if only polkit can tell, and with 1 if not. A `systemctl`
 /// elsewhere in the path is the site's own wrapper.
@@ -119,6 +120,13 @@ pub(super) async fn find_faults(plan: &Plan, work: &Forecast, transport: &SshTra
         .collect()
 }
 
+enum Privileges {
+    Enough,
+    Lacking(String),
+    /// The host does not answer.
+    Silent,
+}
+
 struct NodeCheck<'a, 'w> {
     plan: &'a Plan,
     inspector: &'a Inspector<'w>,
@@ -129,17 +137,10 @@ struct NodeCheck<'a, 'w> {
 impl NodeCheck<'_, '_> {
     async fn run(&self, changes: &[&PlannedChange], root_commands: Vec<CommandLine>) -> BTreeSet<String> {
         let mut faults = BTreeSet::new();
-        let Reply::Ran { status, .. } = self
-            .inspector
-            .probe(self.node, CommandLine::from_quoted(MAY_MANAGE), false)
-            .await
-        else {
-            return faults;
-        };
-        // An inventory without `[systems]` may rely on polkit.
-        let may_manage = status == 0 || (status == 2 && self.plan.inventory.installation.systems.is_empty());
-        if let Some(fault) = self.check_privileges(changes, root_commands, may_manage).await {
-            return BTreeSet::from([fault]);
+        match self.check_privileges(changes, root_commands).await {
+            Privileges::Silent => return faults,
+            Privileges::Lacking(fault) => return BTreeSet::from([fault]),
+            Privileges::Enough => {}
         }
         let (mut services, mut modules) = (BTreeSet::new(), BTreeSet::new());
         for change in changes {
@@ -166,8 +167,8 @@ impl NodeCheck<'_, '_> {
         &self,
         changes: &[&PlannedChange],
         mut root_commands: Vec<CommandLine>,
-        may_manage: bool,
-    ) -> Option<String> {
+    ) -> Privileges {
+        let mut without_root = None;
         for change in changes {
             let command = match &change.service {
                 Some((_, ServiceAction::Status)) => continue,
@@ -182,22 +183,41 @@ impl NodeCheck<'_, '_> {
             });
             if command.runs_as_root(change.as_root) {
                 root_commands.push(command);
-            } else if needs_root && !may_manage {
-                return Some(format!(
-                    "`{command}` needs root; set `become = true` in cluster.toml, or pass --become"
-                ));
+            } else if needs_root {
+                without_root.get_or_insert(command);
             }
         }
-        if root_commands.is_empty() {
-            return None;
+        // Each of the two opens a shell that the run will need.
+        let question = if without_root.is_some() {
+            MAY_MANAGE
+        } else {
+            "true"
+        };
+        let as_login = self
+            .inspector
+            .probe(self.node, CommandLine::from_quoted(question), false);
+        let as_root = async {
+            if root_commands.is_empty() {
+                return None;
+            }
+            self.transport
+                .why_not_root(self.node, &root_commands, SUDO_LIMIT)
+                .await
+        };
+        let (Reply::Ran { status, .. }, why_not_root) = join(as_login, as_root).await else {
+            return Privileges::Silent;
+        };
+        // An inventory without `[systems]` may rely on polkit.
+        let may_manage = status == 0 || (status == 2 && self.plan.inventory.installation.systems.is_empty());
+        match (without_root.filter(|_| !may_manage), why_not_root) {
+            (Some(command), _) => Privileges::Lacking(format!(
+                "`{command}` needs root; set `become = true` in cluster.toml, or pass --become"
+            )),
+            (None, Some(why)) => Privileges::Lacking(format!(
+                "{why}; fix the sudoers file or change the `become` setting"
+            )),
+            (None, None) => Privileges::Enough,
         }
-        let why = self
-            .transport
-            .why_not_root(self.node, &root_commands, SUDO_LIMIT)
-            .await?;
-        Some(format!(
-            "{why}; fix the sudoers file or change the `become` setting"
-        ))
     }
 
     async fn check_unit(&self, target: &ServiceTarget, as_root: bool) -> Option<String> {
@@ -208,10 +228,11 @@ impl NodeCheck<'_, '_> {
             .settings
             .unit(&service.module, &service.name)
             .filter(|_| service.optional.is_none())?;
-        let command = self
+        let mut command = self
             .inspector
             .service_command(self.node, target, ServiceAction::Status)
             .await?;
+        command.kind = CommandKind::RoughStatus;
         match self.inspector.probe(self.node, command, as_root).await {
             Reply::Ran {
                 status,

@@ -28,6 +28,11 @@ impl Origin<'_> {
         matches!(self, Origin::Standard(_))
     }
 
+    /// Whether quorate has written it, so that its probes may share their replies.
+    pub fn is_of_quorate(self) -> bool {
+        matches!(self, Origin::Standard(_) | Origin::Declared(_))
+    }
+
     /// Whether its commands are quorate's own, for a system. `files` works on the user's behalf.
     pub fn works_for_a_system(self) -> bool {
         self.is_standard() && self != Origin::FILES

@@ -113,6 +113,8 @@ pub enum CommandKind {
     DeclaredHealth,
     /// The command of a service.
     Service,
+    /// Its `status`, for a caller to whom a unit that is starting or stopping is as good as one that runs.
+    RoughStatus,
     /// The start of a service that is not ready until its peers start, too.
     StartWithPeers,
     /// It is sent on a connection of its own, to prove that the host still accepts logins.
@@ -133,7 +135,10 @@ impl CommandKind {
     }
 
     pub fn is_of_service(self) -> bool {
-        matches!(self, CommandKind::Service | CommandKind::StartWithPeers)
+        matches!(
+            self,
+            CommandKind::Service | CommandKind::RoughStatus | CommandKind::StartWithPeers
+        )
     }
 }
 

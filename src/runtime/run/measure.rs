@@ -228,7 +228,7 @@ impl Executor<'_> {
     /// Has probes answered, several at a time.
     async fn ask_all(&self, context: &ExecutionContext, mut asks: Vec<Ask>) -> Vec<(Ask, Reply)> {
         // A runbook's own values are measured each time: two of them may be meant to differ.
-        let may_share = context.is_deciding || self.plan.program.origin(context.span).is_standard();
+        let may_share = context.is_deciding || self.plan.program.origin(context.span).is_of_quorate();
         if !may_share {
             self.reading.end();
         }

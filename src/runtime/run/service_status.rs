@@ -13,6 +13,7 @@ use crate::messages;
 use crate::plan::{STATUS_GRACE, ServiceTarget};
 use crate::syntax::ServiceAction;
 use crate::transport::StepPath;
+use crate::value::CommandKind;
 
 /// The pause between two looks at a service that is starting.
 const STARTING_EVERY: Duration = Duration::from_secs(1);
@@ -36,12 +37,35 @@ impl Services<'_, '_> {
         node: &NodeName,
         target: &ServiceTarget,
     ) -> Result<UnitState, Interrupt> {
+        self.state_by(context, node, target, CommandKind::Service).await
+    }
+
+    /// Whether a service may run. That is cheaper to find out than its state.
+    pub(super) async fn may_run(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+    ) -> Result<bool, Interrupt> {
+        let state = self
+            .state_by(context, node, target, CommandKind::RoughStatus)
+            .await?;
+        Ok(state.runs() != Some(false))
+    }
+
+    async fn state_by(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+        kind: CommandKind,
+    ) -> Result<UnitState, Interrupt> {
         if target.names_all() {
-            return self.state_of_one(context, node, target).await;
+            return self.state_of_one(context, node, target, kind).await;
         }
         let mut states = Vec::new();
         for one in target.one_by_one() {
-            states.push(self.state_of_one(context, node, &one).await?);
+            states.push(self.state_of_one(context, node, &one, kind).await?);
         }
         let common = states.into_iter().reduce(|one, other| match (one, other) {
             _ if one == other => one,
@@ -178,6 +202,7 @@ impl Services<'_, '_> {
         context: &ExecutionContext,
         node: &NodeName,
         target: &ServiceTarget,
+        kind: CommandKind,
     ) -> Result<UnitState, Interrupt> {
         // The node still shows the state before the changes that a dry run skipped.
         if self.run.is_dry_run()
@@ -190,7 +215,7 @@ impl Services<'_, '_> {
                 UnitState::Stopped
             });
         }
-        let state = self.probe_unit(context, node, target).await?;
+        let state = self.probe_unit(context, node, target, kind).await?;
         if let Some(running) = state.runs() {
             self.record_state(target, node, running);
         }
@@ -206,7 +231,7 @@ impl Services<'_, '_> {
         target: &ServiceTarget,
     ) -> Result<UnitState, Interrupt> {
         for one in target.one_by_one() {
-            let state = self.probe_unit(context, node, &one).await?;
+            let state = self.probe_unit(context, node, &one, CommandKind::Service).await?;
             if state != UnitState::Stopped {
                 return Ok(state);
             }
@@ -219,10 +244,12 @@ impl Services<'_, '_> {
         context: &ExecutionContext,
         node: &NodeName,
         target: &ServiceTarget,
+        kind: CommandKind,
     ) -> Result<UnitState, Interrupt> {
-        let command = self
+        let mut command = self
             .action_command(context, target, ServiceAction::Status)
             .await?;
+        command.kind = kind;
         match self.run.probe_status(context, node, command).await {
             Reply::Ran { status, .. } => Ok(UnitState::of_status(status)),
             Reply::Silent(why) => Err(context.fail(

@@ -82,7 +82,7 @@ impl Executor<'_> {
                 .map(|it| it.span),
             Test::Condition(_) => Some(test.span),
         };
-        if !context.is_hook && written.is_some_and(|it| !program.origin(it).is_standard()) {
+        if !context.is_hook && written.is_some_and(|at| !program.origin(at).is_of_quorate()) {
             self.reading.end();
         }
         let mut began = self.now();

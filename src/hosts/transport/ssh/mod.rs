@@ -53,7 +53,7 @@ use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Tran
 use crate::inventory::{
     Inventory, LOST_SECRET, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login,
 };
-use crate::library::{UNIT_PROGRAM, searches_processes};
+use crate::library::{UNIT_PROGRAM, searches_processes, write_shortcut};
 use crate::messages;
 use crate::shell::{Script, WARNING_MARK, correct_status, only_looks, suits_any_shell};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
@@ -238,8 +238,9 @@ impl SshTransport {
             self.tee
                 .hide(self.secret_settings.hidden().iter().map(Secret::reveal));
             code += &with_environment(&receiver, &node.environment);
+            code.extend(write_shortcut(&request.command, &self.inventory.installation));
             match request.command.kind {
-                CommandKind::Service => code.push_str(&UNIT_PROGRAM),
+                CommandKind::Service | CommandKind::RoughStatus => code.push_str(&UNIT_PROGRAM),
                 CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
                 _ => {}
             }

@@ -2,6 +2,10 @@
 
 use std::sync::LazyLock;
 
+use crate::inventory::Installation;
+use crate::lazy_regex::LazyRegex;
+use crate::value::{CommandKind, CommandLine};
+
 /// The shell functions that stand before each command of a service on a real host.
 pub static UNIT_PROGRAM: LazyLock<String> = LazyLock::new(|| {
     let lines = include_str!("shell/unit.sh").lines().map(str::trim);
@@ -68,3 +72,31 @@ pub const SURVEY_PROGRAM: &str = include_str!("shell/survey.sh");
 
 /// Finds the unit in which a server really runs.
 pub const SERVER_UNIT_PROGRAM: &str = include_str!("shell/server_unit.sh");
+
+/// What may stand before a question about a unit, and answer it without asking systemd.
+///
+/// systemd keeps a link from the start of a unit until it has stopped or failed. That is enough for a rough status, and for a
+/// service whose `works` tells the rest.
+pub fn write_shortcut(command: &CommandLine, installation: &Installation) -> Option<String> {
+    static QUESTION: LazyRegex =
+        LazyRegex::new(r"^systemctl (?:status|is-active(?: --quiet)?) ([A-Za-z0-9][-A-Za-z0-9_.:@]*)$");
+    if !matches!(
+        command.kind,
+        CommandKind::RoughStatus | CommandKind::DeclaredHealth
+    ) {
+        return None;
+    }
+    let unit = QUESTION
+        .captures(command.as_str())?
+        .get(1)?
+        .as_str()
+        .trim_end_matches(".service");
+    let mut services = installation.services.iter();
+    let is_beside_works = services
+        .clone()
+        .all(|service| service.works.as_deref() != Some(command.as_str()))
+        && services.any(|service| service.unit.as_deref() == Some(unit) && service.works.is_some());
+    (command.kind == CommandKind::RoughStatus || is_beside_works).then(|| {
+        format!("[ ! -h /run/systemd/units/invocation:{unit}.service ] || {{ echo active; exit 0; }}; ")
+    })
+}

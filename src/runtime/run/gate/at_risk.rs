@@ -25,7 +25,7 @@ impl Gate<'_, '_> {
                     Presence::Present
                 ),
             };
-            if is_here && self.run.services().status(context, node, &one).await? != Some(false) {
+            if is_here && self.run.services().may_run(context, node, &one).await? {
                 running.push(one);
             }
         }

@@ -11,7 +11,7 @@ if command -v unattended-upgrade >/dev/null && { [ ! -d /run/systemd/system ] ||
     *interval=*) echo unattended-upgrades ;;
     esac
 fi
-if is_active dnf-automatic-install.timer; then
+if command -v dnf >/dev/null && is_active dnf-automatic-install.timer; then
     echo dnf-automatic
 elif applies /etc/dnf/automatic.conf && { is_active dnf-automatic.timer || is_active dnf5-automatic.timer; }; then
     echo dnf-automatic
