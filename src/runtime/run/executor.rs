@@ -1,5 +1,5 @@
 use std::cell::{Cell, OnceCell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -64,6 +64,8 @@ pub(super) struct Executor<'w> {
     /// What facts have come to before.
     pub memo: Rc<Memo>,
     pub reading: Reading,
+    /// When the budget of each service has last let a host go, by its key.
+    pub counted: RefCell<BTreeMap<String, Duration>>,
     pub absence: AbsenceState,
     pub out: OutState,
     /// What was read for the templates before the first change.
@@ -110,6 +112,7 @@ impl<'w> Executor<'w> {
             to_recover: RecoveryState::default(),
             memo: options.memo.clone().unwrap_or_default(),
             reading: Reading::default(),
+            counted: RefCell::default(),
             absence: AbsenceState::default(),
             out: OutState::default(),
             facts: RefCell::default(),

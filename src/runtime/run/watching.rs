@@ -123,10 +123,6 @@ impl Run for Executor<'_> {
             .is_ok_and(|verdict| verdict.holds())
     }
 
-    fn end_reading(&self) {
-        self.reading.end();
-    }
-
     fn forget_sightings(&self) {
         self.state.borrow_mut().epoch += 1;
     }

@@ -122,6 +122,9 @@ impl HostChange<'_, '_> {
         }
         let mut services = loss.services.clone();
         services.retain(|it| it.service.is_guarded());
+        if !services.is_empty() && gate.has_just_counted(there, &services) {
+            return gate.check_host(there, node).await;
+        }
         let services = gate.at_risk(there, node, services).await?;
         gate.ask_ahead(there, node, &services, !loss.is_prepared).await
     }

@@ -65,6 +65,8 @@ pub(super) use state::GateState;
 
 const FURTHER_TRIES: usize = 3;
 const TRY_EVERY: Duration = Duration::from_secs(5);
+/// An older count says too little about the next host.
+const TURN: Duration = Duration::from_secs(10);
 
 /// Why `take_away` has not let a host go.
 pub(super) enum Refusal {
@@ -112,6 +114,7 @@ impl<'r, 'w> Gate<'r, 'w> {
             .map_err(Refusal::Host)?;
         checked.map_err(Refusal::Service)?;
         for one in target {
+            self.run.counted.borrow_mut().insert(one.key(), self.run.now());
             self.run.reconciler().stop_relying(Some(one), node);
             self.run.watch().forget_service(node, one);
             if !context.is_losing(one, node) {
@@ -119,6 +122,23 @@ impl<'r, 'w> Gate<'r, 'w> {
             }
         }
         Ok(())
+    }
+
+    /// Whether the count of the previous turn speaks for this one: that host is back, and its services are those of the
+    /// inventory, whose budgets treat all hosts alike. `take_away` counts again in any case.
+    pub(in crate::run) fn has_just_counted(
+        &self,
+        context: &ExecutionContext,
+        target: &[ServiceTarget],
+    ) -> bool {
+        let run = self.run;
+        let is_fresh = |at: &Duration| run.now().saturating_sub(*at) < TURN || run.is_history(context);
+        !run.plan.inventory.is_simulated
+            && target.iter().all(|one| {
+                run.plan.program.is_declared(&one.service.module)
+                    && run.counted.borrow().get(&one.key()).is_some_and(is_fresh)
+                    && self.absent().with_tokens(one).is_empty()
+            })
     }
 
     /// Asks now what `take_away` would ask at a later step of the block, and takes nothing away.
@@ -183,7 +203,11 @@ impl<'r, 'w> Gate<'r, 'w> {
         self.return_token(node, target);
     }
 
-    async fn check_host(&self, context: &ExecutionContext, node: &NodeName) -> Result<(), Interrupt> {
+    pub(in crate::run) async fn check_host(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+    ) -> Result<(), Interrupt> {
         // A token is for an act that is about to begin.
         self.run.check_deadline(context)?;
         self.absent().refuse(context, node).await?;

@@ -9,7 +9,7 @@ use super::judge::{Concern, Fault, Verdict, judge};
 use super::reading::{read, with_user};
 use super::watched::{Subject, Watched, is_pattern};
 use crate::diagnostic::Spanned;
-use crate::evaluate::ExecutionTarget;
+use crate::evaluate::{ExecutionTarget, Reply};
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::library::{Health, HostState, UnitState};
@@ -156,6 +156,7 @@ impl Watch<'_> {
                 && let Some(watched) = self.record(&seen.node).units.get_mut(&seen.key)
             {
                 watched.subject = seen.watched.subject.clone();
+                watched.starts.clone_from(&seen.watched.starts);
                 watched.fresh_until = now + FRESH;
             }
             others.push(seen);
@@ -181,6 +182,7 @@ impl Watch<'_> {
         hosts
     }
 
+    /// A unit that was running and has not started again still runs, so systemd is asked only about the others.
     async fn look_at_host(
         &self,
         context: &ExecutionContext,
@@ -189,6 +191,65 @@ impl Watch<'_> {
         is_last: bool,
     ) -> Vec<Sighting> {
         let there = place_of_look(context, &node);
+        let mut seen = Vec::new();
+        let mut doubted = Vec::new();
+        for (key, mut watched) in due {
+            let starts = self.read_starts(&there, &node, &watched).await;
+            if starts.is_none() || starts != watched.starts {
+                watched.starts = starts;
+                doubted.push((key, watched));
+                continue;
+            }
+            let is_failing = match &watched.subject {
+                Subject::Service(target) => self.fails_its_test(&as_watched(&there, &watched), target).await,
+                Subject::Unit(_) => false,
+            };
+            let health = if is_failing {
+                Health::Failing
+            } else {
+                Health::Running
+            };
+            seen.push(Sighting {
+                node: node.clone(),
+                key,
+                time_left: self.time_left(&node, &watched, health, None),
+                watched,
+                health,
+            });
+        }
+        seen.extend(self.ask_systemd(&there, node, doubted, is_last).await);
+        seen
+    }
+
+    /// `None` unless each of its units has the link that systemd makes at a start, and removes at the end.
+    async fn read_starts(
+        &self,
+        there: &ExecutionContext,
+        node: &NodeName,
+        watched: &Watched,
+    ) -> Option<String> {
+        if watched.units.is_empty()
+            || watched.units.iter().any(|unit| is_pattern(unit))
+            || self.run.is_history(there)
+        {
+            return None;
+        }
+        let command = with_user(HostState::starts_command(&watched.units), false);
+        match self.run.probe_status(there, node, command).await {
+            Reply::Ran {
+                status: 0, output, ..
+            } if output.lines().count() == watched.units.len() => Some(output),
+            _ => None,
+        }
+    }
+
+    async fn ask_systemd(
+        &self,
+        there: &ExecutionContext,
+        node: NodeName,
+        due: Vec<(String, Watched)>,
+        is_last: bool,
+    ) -> Vec<Sighting> {
         let is_stopped = |unit: &str| self.recall(&node, |record| record.stopped.contains(unit));
         // Of a service, the last look needs the age, and any look whether it has gone down with another unit.
         let reads_services = is_last || self.recall(&node, |record| !record.stopped.is_empty());
@@ -204,10 +265,10 @@ impl Watch<'_> {
             .collect();
         let as_root = to_read.iter().any(|watched| watched.as_root);
         let command = with_user(HostState::command_for(&names), as_root);
-        let is_read = !to_read.is_empty() && (is_last || self.run.may_probe(&there, &node, &command));
+        let is_read = !to_read.is_empty() && (is_last || self.run.may_probe(there, &node, &command));
         let mut host = None;
         if is_read {
-            host = read(&self.run.probe_status(&there, &node, command).await).ok();
+            host = read(&self.run.probe_status(there, &node, command).await).ok();
         }
         let mut seen = Vec::new();
         for (key, mut watched) in due {
@@ -238,6 +299,7 @@ impl Watch<'_> {
             else {
                 continue;
             };
+            watched.starts.take_if(|_| health != Health::Running);
             seen.push(Sighting {
                 node: node.clone(),
                 key,
@@ -320,12 +382,12 @@ impl Watch<'_> {
         if self.run.is_history(there) {
             return false;
         }
-        let there = there.fresh(&target.service.module);
+        // The count of a budget asks the same, so the two share one reply.
+        let there = there.fresh(&target.service.module).deciding();
         for attempt in 0..TRIES_OF_TEST {
             if attempt > 0 {
                 self.run.pause(&there, Duration::from_secs(1)).await;
             }
-            self.run.end_reading();
             if self.run.holds(&there, test).await {
                 return false;
             }
@@ -363,6 +425,13 @@ impl Watch<'_> {
             self.tell_failure(&there, format!("watch {}", watched.name), failure);
         }
         refused
+    }
+}
+
+fn as_watched(there: &ExecutionContext, watched: &Watched) -> ExecutionContext {
+    ExecutionContext {
+        as_root: watched.as_root,
+        ..there.clone()
     }
 }
 

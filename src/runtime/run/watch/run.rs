@@ -60,8 +60,6 @@ pub(in crate::run) trait Run: Waiter {
     async fn probe(&self, context: &ExecutionContext, ask: &Ask) -> Reply;
     async fn probe_status(&self, context: &ExecutionContext, node: &NodeName, command: CommandLine) -> Reply;
     async fn holds(&self, context: &ExecutionContext, test: &Spanned<Test>) -> bool;
-    /// Ends the reading that guards share, so that the next test asks the hosts again.
-    fn end_reading(&self);
     /// Forgets what services were last seen doing.
     fn forget_sightings(&self);
     /// Sends a change, whatever its exit status will be.

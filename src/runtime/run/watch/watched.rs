@@ -26,6 +26,8 @@ pub(super) struct Watched {
     pub probation: Duration,
     /// The last look holds until then.
     pub fresh_until: Duration,
+    /// The ids of its units' starts, when a look has last found it running.
+    pub starts: Option<String>,
     /// Whether its own host is working on it, so that other hosts must not judge it.
     pub is_paused: bool,
     /// Whether a later step may have switched its host off.
@@ -55,6 +57,7 @@ impl Watched {
             since,
             probation: PROBATION,
             fresh_until: Duration::ZERO,
+            starts: None,
             is_paused: false,
             may_be_off: false,
             is_cold: context.outage.is_some(),

@@ -138,6 +138,21 @@ impl HostState {
         )
     }
 
+    /// The command that prints the id of the current start of each of these units, if it runs.
+    pub fn starts_command(units: &[String]) -> CommandLine {
+        let link = |unit: &String| {
+            format!(
+                "/run/systemd/units/invocation:{}.service",
+                unit.trim_end_matches(".service")
+            )
+        };
+        let links: String = units
+            .iter()
+            .map(|unit| format!(" {}", quote(&link(unit))))
+            .collect();
+        CommandLine::from_quoted(format!(": look at starts\nreadlink{links}"))
+    }
+
     /// The command that reads only these units.
     pub fn command_for(units: &[&str]) -> CommandLine {
         let names: String = units.iter().map(|it| format!(" {}", quote(it))).collect();
