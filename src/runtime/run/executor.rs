@@ -64,6 +64,8 @@ pub(super) struct Executor<'w> {
     /// What facts have come to before.
     pub memo: Rc<Memo>,
     pub reading: Reading,
+    /// What a wait has seen hold, and then fail.
+    pub flapping: RefCell<BTreeSet<String>>,
     /// When the budget of each service has last let a host go, by its key.
     pub counted: RefCell<BTreeMap<String, Duration>>,
     pub absence: AbsenceState,
@@ -112,6 +114,7 @@ impl<'w> Executor<'w> {
             to_recover: RecoveryState::default(),
             memo: options.memo.clone().unwrap_or_default(),
             reading: Reading::default(),
+            flapping: RefCell::default(),
             counted: RefCell::default(),
             absence: AbsenceState::default(),
             out: OutState::default(),

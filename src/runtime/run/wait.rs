@@ -13,6 +13,7 @@ use super::progress::SAY_EVERY;
 use super::require::reason_or_values;
 use crate::check::conventions::Hook;
 use crate::check::conventions::is_pause;
+use crate::guard::Budget;
 use crate::guard::{Holding, Look};
 use crate::journal::{EventKind, QUIET_WAIT, RunFailureKind};
 use crate::plan::{Step, StepKind, describe_test};
@@ -68,7 +69,7 @@ impl Executor<'_> {
         if change.as_ref().is_some_and(|it| it.has_held(&what)) {
             needed = Duration::ZERO;
         } else if is_added && context.turn.is_follower && context.undo.is_none() {
-            needed = needed.min(FOLLOWER_HOLDING);
+            needed = needed.min(self.holding_of_follower(context, &what));
         }
         self.reconciler().compare_before_check(context).await?;
         if self.reconciler().awaits_stop_in_vain(context) {
@@ -107,6 +108,7 @@ impl Executor<'_> {
         let mut was_replaying = self.is_replaying() && self.resume.must_compare();
         let (mut last_said, mut said_at) = (None, began);
         let mut blind_since = None;
+        let mut has_held = false;
         loop {
             self.reconciler().compare_before_check(context).await?;
             let verdict = self
@@ -137,6 +139,10 @@ impl Executor<'_> {
                 return Ok(Value::text(""));
             }
             let look = window.look(&verdict, now, needed);
+            if has_held && look == Look::NotYet {
+                self.flapping.borrow_mut().insert(what.clone());
+            }
+            has_held |= matches!(look, Look::HoldsFor(_));
             if look == Look::Enough {
                 change.inspect(|it| it.note_held(&what));
                 for (next, window) in ahead {
@@ -237,6 +243,31 @@ impl Executor<'_> {
                 }
             };
             self.wait_unless_interrupted(context, &what, pause).await?;
+        }
+    }
+
+    /// A service of the inventory needs no hold on a later host, unless it has flapped on an earlier one, or a failure right
+    /// after its first answer would cost requests or a quorum.
+    fn holding_of_follower(&self, context: &ExecutionContext, what: &str) -> Duration {
+        let program = &self.plan.program;
+        let Some(module) = program.declared_at(context.span) else {
+            return FOLLOWER_HOLDING;
+        };
+        let is_delicate = program
+            .all_services()
+            .into_iter()
+            .filter(|service| service.module == module)
+            .any(|service| {
+                let is_quorum = service
+                    .budget
+                    .as_ref()
+                    .is_some_and(|budget| budget.node == Budget::Minority);
+                is_quorum || program.is_pool_membership(service)
+            });
+        if is_delicate || self.flapping.borrow().contains(what) {
+            FOLLOWER_HOLDING
+        } else {
+            Duration::ZERO
         }
     }
 

@@ -344,6 +344,8 @@ impl Executor<'_> {
         let mut left = nodes.clone();
         let mut sizes = self.sizes(context, on, nodes).await?.into_iter();
         let mut size = 1;
+        let mut last_batch = NodeSet::default();
+        let mut lacks_canary = true;
         let mut order = NodeOrder::new(on, options.skipped.clone());
         // Jump hosts follow the others, one at a time, but stay ahead of a leader.
         let alone = match self.plan.isolates_jump_hosts(on) {
@@ -369,7 +371,11 @@ impl Executor<'_> {
             } else if !absent.is_empty() && !self.plan.needs_whole_order(on) {
                 last = absent;
             }
-            size = sizes.next().unwrap_or(size);
+            // A host on which nothing has changed is no canary, so it does not use up a first batch of one.
+            lacks_canary &= self.watch().are_unchanged(&last_batch);
+            if !(lacks_canary && size == 1 && !last_batch.is_empty()) {
+                size = sizes.next().unwrap_or(size);
+            }
             let is_due = |node: &&NodeName| left.contains(node) && !last.contains(node);
             let trial = find_trial_host(self, &left).filter(|_| tally.begun.is_empty());
             let batch = match alone.iter().find(is_due) {
@@ -392,6 +398,7 @@ impl Executor<'_> {
             )
             .await;
             tally.has_common_failure |= self.command_effects.has_disturbed.get();
+            last_batch = batch;
         }
         Ok(())
     }

@@ -41,6 +41,12 @@ impl Watch<'_> {
         has_tried && !self.recall(node, |record| record.was_failing) && !self.run.is_left_out(node)
     }
 
+    pub fn are_unchanged(&self, nodes: &NodeSet) -> bool {
+        nodes
+            .iter()
+            .all(|node| self.recall(node, |record| record.is_unchanged))
+    }
+
     fn has_passed_watch(&self, verb: &VerbDefinition) -> bool {
         self.records()
             .passes
