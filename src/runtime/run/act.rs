@@ -8,6 +8,7 @@ use super::change::log::note_acting;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
+use super::rollout::unchanged::refuse_change;
 use super::watch::{Change, Went};
 use crate::check::Origin;
 use crate::diagnostic::Spanned;
@@ -388,6 +389,9 @@ impl Executor<'_> {
         };
         let command = Some(act.command.to_string());
         if act.purpose == Purpose::Act || (self.is_dry_run() && act.output_file.is_some()) {
+            if context.turn.is_unchanged && !self.is_dry_run() {
+                return Err(refuse_change(context));
+            }
             self.leave_out(context)?;
             self.check_deadline(context)?;
             let effect = act.command.kind.is_of_service().then_some(&act.settles);

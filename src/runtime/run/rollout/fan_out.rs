@@ -8,6 +8,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 
 use super::canary::Canaries;
 use super::node_order::NodeOrder;
+use super::unchanged::find_unchanged;
 use crate::check::Origin;
 use crate::check::conventions::Hook;
 use crate::evaluate::{Ask, Reply, gather};
@@ -352,7 +353,17 @@ impl Executor<'_> {
             true => self.environment.jump_hosts.borrow().clone(),
             false => NodeSet::default(),
         };
-        let mut first = self.first_hosts(context, on, nodes).into_iter();
+        let first = self.first_hosts(context, on, nodes);
+        let unchanged = Box::pin(find_unchanged(self, context, on, nodes)).await;
+        let unchanged = unchanged.difference(&first.iter().cloned().collect());
+        if !unchanged.is_empty() {
+            left = left.difference(&unchanged);
+            let mut context = context.clone();
+            context.turn.is_unchanged = true;
+            self.batch(&context, on, (nodes, &unchanged, None), options, tally)
+                .await;
+        }
+        let mut first = first.into_iter();
         while !left.is_empty() && !tally.is_closed(options) {
             if let Some(node) = first.next() {
                 left.remove(&node);
@@ -515,7 +526,7 @@ impl Executor<'_> {
             (node, result, outcome)
         };
         let (mut in_hand, mut busy, mut canaries) = (FuturesUnordered::new(), NodeSet::default(), None);
-        if nodes.len() > 1 && width > 1 && on.body.iter().any(Step::acts) {
+        if nodes.len() > 1 && width > 1 && !context.turn.is_unchanged && on.body.iter().any(Step::acts) {
             canaries = Box::pin(Canaries::of(
                 self,
                 context,

@@ -8,6 +8,7 @@ pub(super) mod node_order;
 pub(super) mod pace;
 mod pausing;
 mod scheduler;
+pub(super) mod unchanged;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -29,6 +30,8 @@ pub(super) struct Turn {
     pub is_only_host: bool,
     /// Whether a host with the same services has stayed up after this block.
     pub is_follower: bool,
+    /// Whether a dry run has shown that the block changes nothing on this host.
+    pub is_unchanged: bool,
     /// Whether its block does more than change files. It is set only where a verb may ask for it.
     pub activates: bool,
     /// Whether an earlier attempt has begun the block of this host. It is set only where a verb may ask for it.

@@ -18,7 +18,7 @@ use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::value::CommandKind;
 
 impl Watch<'_> {
-    pub(super) fn is_watched(&self, node: &NodeName) -> bool {
+    pub fn is_watched(&self, node: &NodeName) -> bool {
         self.plan
             .watched_groups()
             .iter()

@@ -58,9 +58,9 @@ impl Watch<'_> {
         let program = &self.plan.program;
         // A pool can spare one host, and a runbook may drain it with a file that makes it fail its checks.
         if program.is_check_verb(verb, Hook::ChangingBlock) {
-            return context.turn.is_only_host
-                && !context.turn.activates
-                && !program.is_declared(&verb.module);
+            let is_spared =
+                context.turn.is_only_host && !context.turn.activates && !program.is_declared(&verb.module);
+            return is_spared || context.turn.is_unchanged;
         }
         if !program.is_check_verb(verb, Hook::FirstReturn) {
             return false;

@@ -111,7 +111,7 @@ impl<'r> Watch<'r> {
         context.turn.is_follower = self.has_canary(context.step, &node);
         let watched = self.commands(context, on, &node);
         context.turn.watched = watched.iter().map(|call| call.command.span).collect();
-        if !changes {
+        if !changes || context.turn.is_unchanged {
             return;
         }
         // This block may mean to take the host out of service.
