@@ -53,6 +53,8 @@ pub(super) struct Question<'q> {
     pub is_change: bool,
     /// Whether it may leave a process behind that holds its output.
     pub may_linger: bool,
+    /// The reply says which of these are started, which costs no fork.
+    pub units: &'q [&'q str],
     pub limit: Duration,
 }
 
@@ -209,7 +211,7 @@ impl OpenShell {
                 .await?;
         }
         let mark = new_mark();
-        let request = write_request(question.text, question.input, question.may_linger, &mark);
+        let request = write_request(question, &mark);
         let mut streams = Streams::new(&mark);
         let mut deadline = Instant::now() + question.limit;
         if question.is_change {
@@ -236,6 +238,12 @@ impl OpenShell {
         }
         reply.status = streams.output.status();
         self.drain(&mut streams, reply, question).await?;
+        let units = streams
+            .output
+            .said
+            .iter()
+            .filter_map(|line| line.strip_prefix("started "));
+        reply.started_units = units.map(str::to_owned).collect();
         self.answered_at = Instant::now();
         Ok(())
     }

@@ -51,9 +51,10 @@ use super::passthrough::{Ends, Passthrough};
 use super::secret_settings::SecretSettings;
 use super::{Input, LocalTransport, Outcome, Purpose, Request, Secrets, Tee, Transport, TransportError};
 use crate::inventory::{
-    Inventory, LOST_SECRET, Node, NodeName, NodeSet, SshSettings, become_password, ignored_for_login,
+    DeclaredService, Inventory, LOST_SECRET, Node, NodeName, NodeSet, SshSettings, become_password,
+    ignored_for_login,
 };
-use crate::library::{UNIT_PROGRAM, searches_processes, write_shortcut};
+use crate::library::{UNIT_PROGRAM, find_roughly_asked, searches_processes, write_start_test};
 use crate::messages;
 use crate::shell::{Script, WARNING_MARK, correct_status, only_looks, suits_any_shell};
 use crate::value::{CommandKind, CommandLine, Privilege, Secret, quote, with_environment, write_duration};
@@ -238,7 +239,9 @@ impl SshTransport {
             self.tee
                 .hide(self.secret_settings.hidden().iter().map(Secret::reveal));
             code += &with_environment(&receiver, &node.environment);
-            code.extend(write_shortcut(&request.command, &self.inventory.installation));
+            if let Some(unit) = find_roughly_asked(&request.command, &self.inventory.installation) {
+                code += &format!("! {} || {{ echo active; exit 0; }}; ", write_start_test(unit));
+            }
             match request.command.kind {
                 CommandKind::Service | CommandKind::RoughStatus => code.push_str(&UNIT_PROGRAM),
                 CommandKind::StartWithPeers => code.extend(["with_peers=yes; ", &UNIT_PROGRAM]),
@@ -641,17 +644,35 @@ impl SshTransport {
         } else {
             (write_probe(command, &self.mark, who), None)
         };
+        let units = self.declared_units(request);
         let question = Question {
             text: &text,
             input: input.as_deref(),
             as_root: who == As::Root && !is_change,
             is_change,
             may_linger: is_change || (request.command.is_own && !is_plain_look(request)),
+            units: if is_change { &[] } else { &units },
             limit: request.limit,
         };
         let mut reply = Reply::new(&self.mark, &self.tee, request);
         reply.remark = remark_on_open_output(request, true);
-        link.ask(&question, reply).await.transpose()
+        let reply = link.ask(&question, reply).await.transpose()?;
+        if let Some(reply) = &reply {
+            self.ahead.keep_started(request, &reply.started_units);
+        }
+        Ok(reply)
+    }
+
+    /// The units that the inventory declares on the host of a request.
+    fn declared_units(&self, request: &Request) -> Vec<&str> {
+        let is_there = |service: &&DeclaredService| {
+            let hosts = self.inventory.group(&service.group);
+            hosts
+                .zip(request.node.as_ref())
+                .is_some_and(|(hosts, node)| hosts.contains(node))
+        };
+        let services = self.inventory.installation.services.iter().filter(is_there);
+        services.filter_map(|service| service.unit.as_deref()).collect()
     }
 
     async fn send_on_channel(
@@ -690,6 +711,10 @@ impl Transport for SshTransport {
     async fn carry_out(&self, request: &Request) -> Result<Outcome, TransportError> {
         if let Some(outcome) = self.ahead.take(request) {
             return Ok(outcome);
+        }
+        let asked = find_roughly_asked(&request.command, &self.inventory.installation);
+        if asked.is_some_and(|unit| self.ahead.is_started(request, unit)) {
+            return Ok(Outcome::of(0, "active\n".to_owned(), String::new()));
         }
         let secrets = self.inventory.secrets();
         let (new, count) = secrets.learned_after(self.learned.get());

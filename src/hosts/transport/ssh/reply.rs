@@ -28,6 +28,8 @@ pub(super) struct Reply {
     pub remark: String,
     /// Whether the command may be killed at its time limit. A change must not be cut off halfway.
     pub may_kill: bool,
+    /// Those of the units that a shell was asked about which were started when the command ended.
+    pub started_units: Vec<String>,
 }
 
 /// The longest line that is shown of what a start-up file printed, in letters.
@@ -43,6 +45,7 @@ impl Reply {
             is_complete: false,
             remark: String::new(),
             may_kill: request.purpose != Purpose::Act,
+            started_units: Vec::new(),
         }
     }
 

@@ -4,6 +4,8 @@ use std::collections::hash_map::RandomState;
 use std::fmt::Write;
 use std::hash::{BuildHasher, Hasher};
 
+use super::kept_shell::Question;
+use crate::library::write_start_test;
 use crate::shell::move_to_input;
 use crate::value::{as_root_anywhere, quote};
 
@@ -115,7 +117,14 @@ pub(super) fn write_change(sent: &str, by_login_shell: bool) -> String {
 ///
 /// What `may_linger` may leave a process behind that holds its output. It gets pipes of its own, whose readers drop that
 /// output once the connection has closed. The status may then overtake the output.
-pub(super) fn write_request(text: &str, input: Option<&str>, may_linger: bool, mark: &str) -> String {
+pub(super) fn write_request(question: &Question<'_>, mark: &str) -> String {
+    let Question {
+        text,
+        input,
+        may_linger,
+        units,
+        ..
+    } = *question;
     let command = format!("(cd \"$1\" 2>/dev/null; set --; {text})");
     let command = match input {
         Some(input) => format!("printf %s {} | {command}", quote(input)),
@@ -130,7 +139,15 @@ pub(super) fn write_request(text: &str, input: Option<&str>, may_linger: bool, m
     } else {
         format!("{command}; {status}")
     };
-    format!("{{ echo {mark} begun; {body}; {}; }}\n", write_end(mark))
+    let report = |unit: &&str| {
+        format!(
+            "{} && echo {mark} started {}; ",
+            write_start_test(unit),
+            quote(unit)
+        )
+    };
+    let reports: String = units.iter().map(report).collect();
+    format!("{{ echo {mark} begun; {body}; {reports}{}; }}\n", write_end(mark))
 }
 
 fn with_mark(command: &str, mark: &str) -> String {

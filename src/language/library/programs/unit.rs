@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use crate::inventory::Installation;
 use crate::lazy_regex::LazyRegex;
-use crate::value::{CommandKind, CommandLine};
+use crate::value::{CommandKind, CommandLine, quote};
 
 /// The shell functions that stand before each command of a service on a real host.
 pub static UNIT_PROGRAM: LazyLock<String> = LazyLock::new(|| {
@@ -73,11 +73,18 @@ pub const SURVEY_PROGRAM: &str = include_str!("shell/survey.sh");
 /// Finds the unit in which a server really runs.
 pub const SERVER_UNIT_PROGRAM: &str = include_str!("shell/server_unit.sh");
 
-/// What may stand before a question about a unit, and answer it without asking systemd.
-///
-/// systemd keeps a link from the start of a unit until it has stopped or failed. That is enough for a rough status, and for a
-/// service whose `works` tells the rest.
-pub fn write_shortcut(command: &CommandLine, installation: &Installation) -> Option<String> {
+/// Succeeds from the start of a unit until it has stopped or failed, without asking systemd.
+pub fn write_start_test(unit: &str) -> String {
+    let link = format!(
+        "/run/systemd/units/invocation:{}.service",
+        unit.trim_end_matches(".service")
+    );
+    format!("[ -h {} ]", quote(&link))
+}
+
+/// The unit of a question for which that test is a sufficient yes: a rough status, or the test of a unit whose `works` tells
+/// the rest.
+pub fn find_roughly_asked<'c>(command: &'c CommandLine, installation: &Installation) -> Option<&'c str> {
     static QUESTION: LazyRegex =
         LazyRegex::new(r"^systemctl (?:status|is-active(?: --quiet)?) ([A-Za-z0-9][-A-Za-z0-9_.:@]*)$");
     if !matches!(
@@ -86,17 +93,13 @@ pub fn write_shortcut(command: &CommandLine, installation: &Installation) -> Opt
     ) {
         return None;
     }
-    let unit = QUESTION
-        .captures(command.as_str())?
-        .get(1)?
-        .as_str()
-        .trim_end_matches(".service");
-    let mut services = installation.services.iter();
-    let is_beside_works = services
-        .clone()
-        .all(|service| service.works.as_deref() != Some(command.as_str()))
-        && services.any(|service| service.unit.as_deref() == Some(unit) && service.works.is_some());
-    (command.kind == CommandKind::RoughStatus || is_beside_works).then(|| {
-        format!("[ ! -h /run/systemd/units/invocation:{unit}.service ] || {{ echo active; exit 0; }}; ")
-    })
+    let unit = QUESTION.captures(command.as_str())?.get(1)?.as_str();
+    let services = &installation.services;
+    let is_works = services
+        .iter()
+        .any(|service| service.works.as_deref() == Some(command.as_str()));
+    let has_works = services
+        .iter()
+        .any(|service| service.unit.as_deref() == Some(unit) && service.works.is_some());
+    (command.kind == CommandKind::RoughStatus || (has_works && !is_works)).then_some(unit)
 }
