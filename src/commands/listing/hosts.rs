@@ -68,8 +68,8 @@ impl<'p> Walker<'p> {
                 return hint.into_iter().chain(items).chain(deferred).collect();
             }
             hosts.insert(host.clone());
-            add_host(&mut shared, items, host, &variable);
-            add_host(&mut waits, deferred, host, &variable);
+            add_host(&mut shared, items, host, hosts.len(), &variable);
+            add_host(&mut waits, deferred, host, hosts.len(), &variable);
         }
         self.depth -= usize::from(!is_single);
         (self.step, self.deferred) = (step, outer);

@@ -5,10 +5,15 @@ use super::line::{Line, Target};
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::StepId;
 
+/// If so many later hosts lack a line, it is its host's own. Each host would otherwise be compared with all before it.
+const TURNS_TO_MATCH: usize = 32;
+
 /// A line that some hosts have in common.
 pub(super) struct Shared {
     step: StepId,
     hosts: NodeSet,
+    /// The place of the first of them in the listing's order.
+    turn: usize,
     /// As it is for the first of them.
     first: Content,
     /// The forms that fit all these hosts, of which there is at least one. See [`Content::forms`].
@@ -20,6 +25,10 @@ pub(super) struct Shared {
 impl Shared {
     fn content(&self) -> &Content {
         &self.forms[0]
+    }
+
+    fn may_match(&self, item: &Item, turn: usize) -> bool {
+        self.step == item.step && (self.hosts.len() > 1 || turn - self.turn <= TURNS_TO_MATCH)
     }
 
     /// The forms that would also fit another host's line.
@@ -49,11 +58,20 @@ impl Shared {
 }
 
 /// Adds the lines of a host. Reading only those that are meant for it always gives these lines, in this order.
-pub(super) fn add_host(shared: &mut Vec<Shared>, items: Vec<Item>, host: &NodeName, variable: &str) {
-    let (mut next, mut own) = (0, Vec::new());
+pub(super) fn add_host(
+    shared: &mut Vec<Shared>,
+    items: Vec<Item>,
+    host: &NodeName,
+    turn: usize,
+    variable: &str,
+) {
+    let mut next = 0;
+    let mut own = Vec::new();
     for item in items {
         let found = shared[next..].iter().enumerate().find_map(|(offset, line)| {
-            let forms = (line.step == item.step).then(|| line.forms_with(&item, host, variable))?;
+            let forms = line
+                .may_match(&item, turn)
+                .then(|| line.forms_with(&item, host, variable))?;
             (!forms.is_empty()).then_some((offset, forms))
         });
         let line = match found {
@@ -68,6 +86,7 @@ pub(super) fn add_host(shared: &mut Vec<Shared>, items: Vec<Item>, host: &NodeNa
             None => own.push_mut(Shared {
                 step: item.step,
                 hosts: NodeSet::default(),
+                turn,
                 forms: item.content.forms(host, variable),
                 first: item.content,
                 probes: Vec::new(),
@@ -75,8 +94,8 @@ pub(super) fn add_host(shared: &mut Vec<Shared>, items: Vec<Item>, host: &NodeNa
             }),
         };
         line.hosts.insert(host.clone());
-        add_host(&mut line.probes, item.probes, host, variable);
-        add_host(&mut line.children, item.children, host, variable);
+        add_host(&mut line.probes, item.probes, host, turn, variable);
+        add_host(&mut line.children, item.children, host, turn, variable);
     }
     shared.extend(own);
 }
