@@ -1,4 +1,4 @@
-//! quorate's own questions share a shell. A channel of its own is the judge of each answer.
+//! Changes and quorate's own questions share a shell. A channel of its own is the judge of each answer.
 
 use std::time::Duration;
 
@@ -64,7 +64,44 @@ fn a_shell_answers_as_a_channel_does() {
 }
 
 #[test]
-fn only_questions_of_quorate_share_a_shell() {
+fn a_change_ends_as_on_a_channel() {
+    let commands = [
+        "id -un; pwd; umask; echo $PATH",
+        "printf 'no line end'; printf quorate- >&2; exit 255",
+        "cat; cd /tmp; umask 077; export x=1; trap '' INT; exec true",
+        "pwd; umask; echo \"[$x]\"",
+        "seq 100000; seq 30000 >&2",
+        "exec >&- 2>&-; exit 3",
+        "test -e /proc/self/fd/3 || test -e /proc/self/fd/4 || test -e /proc/self/fd/5",
+    ];
+    let server = Server::start("");
+    for (user, as_root) in [("ops", false), ("noisy", false), ("fish", false), ("free", true)] {
+        for is_openssh_forced in [false, true] {
+            let reach = log_in(&server, user, is_openssh_forced, None);
+            for text in commands {
+                let mut change = Request {
+                    as_root,
+                    ..request(HOST, text)
+                };
+                change.command.is_own = true;
+                // That needs a channel.
+                let judged = Request {
+                    may_disconnect: true,
+                    ..change.clone()
+                };
+                let expected = describe(reach.carry_out(judged));
+                let found = describe(reach.carry_out(change));
+                assert!(
+                    found == expected,
+                    "{user}, {text}: {found:.300}, not {expected:.300}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn only_questions_of_quorate_run_in_the_shell_itself() {
     let server = Server::start("");
     for is_openssh_forced in [false, true] {
         let reach = log_in(&server, "free", is_openssh_forced, None);

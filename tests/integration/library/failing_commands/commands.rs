@@ -66,10 +66,11 @@ pub fn of_library() -> Vec<ShellCommand> {
     modules.retain(|(name, _)| name != "files");
     let mut programs = BTreeMap::from_iter(read("src/language/library/programs/shell", "sh"));
     // These are sent in one command.
-    let background = programs.remove("programs").expect("it is in the repository");
+    let parts = ["stamps", "programs", "sockets", "mounts", "network"];
+    let parts = parts.map(|name| programs.remove(name).expect("it is in the repository"));
     programs.insert(
         "host".to_owned(),
-        programs["units"].clone() + &background + &programs["flaws"] + &programs["host"],
+        programs["units"].clone() + &parts.concat() + &programs["flaws"] + &programs["host"],
     );
     let programs = programs.into_iter().map(|(name, text)| ShellCommand {
         title: format!("shell/{name}.sh"),

@@ -114,3 +114,56 @@ fn restarted_unit_must_stay_up_unless_it_is_no_daemon() {
         assert_eq!(seen.last(), Some(&health), "{before}, then {looks:?}");
     }
 }
+
+#[test]
+fn details_of_a_later_glance_explain_an_earlier_one() {
+    let before = reading(
+        "stamp login 1\nunit Id=app.service;Invocation=a;Stamp=a/active/7;Brief=yes;ActiveState=active",
+    );
+    // Each later glance with the number of differences.
+    let cases = [
+        (
+            "unit Id=app.service;Invocation=a;Stamp=a/active/7;Brief=yes;ActiveState=active",
+            0,
+        ),
+        (
+            "unit Id=app.service;Invocation=b;Stamp=b/active/8\nunit Id=app.service;ActiveState=active",
+            0,
+        ),
+        ("unit Id=app.service;ActiveState=inactive;Type=simple", 1),
+        (
+            "unit Id=app.service;Invocation=;Stamp=/failed/0\nunit Id=app.service;ActiveState=failed",
+            1,
+        ),
+        (
+            "unit Id=app.service;ActiveState=inactive;Type=dbus;BusName=org.app;UnitFileState=static",
+            0,
+        ),
+    ];
+    for (lines, count) in cases {
+        let now = reading(&format!("stamp login 1\n{lines}"));
+        let before = before.completed_from(&now);
+        let found = Differences::new(&before, &|_| None).look(&now);
+        assert_eq!(found.len(), count, "{lines}: {found:?}");
+    }
+}
+
+#[test]
+fn only_an_unchanged_glance_as_root_spares_a_new_login() {
+    let usual = "flaws\nstamp login 1\nlink eth0\naddress 10.0.0.1 eth0\n\
+        unit Id=ssh.service;Invocation=a;Stamp=a/active/7;Brief=yes;ActiveState=active;FragmentPath=/lib/systemd/system/ssh.service";
+    assert!(reading(usual).lets_in_as(&reading(usual)));
+    let changes = [
+        ("login 1", "login 2"),
+        ("10.0.0.1", "10.0.0.2"),
+        ("Invocation=a", "Invocation=b"),
+        ("flaws\n", ""),
+        ("stamp login 1\n", ""),
+    ];
+    for (old, new) in changes {
+        assert!(
+            !reading(&usual.replace(old, new)).lets_in_as(&reading(usual)),
+            "{old}"
+        );
+    }
+}
