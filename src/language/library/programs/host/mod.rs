@@ -319,10 +319,10 @@ impl HostState {
         self.steady_units().filter(|it| it.is_service())
     }
 
-    /// The services, and the enabled sockets, timers and paths that start others.
+    /// The services, and the enabled sockets, timers and paths that start others. A package may enable its timer itself.
     fn lasting_units(&self) -> impl Iterator<Item = &Unit> {
         self.steady_units()
-            .filter(|it| it.is_service() || it.is_enabled())
+            .filter(|it| it.is_service() || it.is_enabled() || it.is_timer_of_boot())
     }
 
     /// The units that run for good, and are not in a crash loop.
@@ -415,6 +415,10 @@ impl Unit {
 
     fn is_service(&self) -> bool {
         self.name().ends_with(".service")
+    }
+
+    fn is_timer_of_boot(&self) -> bool {
+        self.list("WantedBy").any(|target| target == "timers.target")
     }
 
     fn is_of_user(&self) -> bool {
