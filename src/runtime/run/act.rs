@@ -8,7 +8,6 @@ use super::change::log::note_acting;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::measure::CUT;
-use super::rollout::unchanged::refuse_change;
 use super::watch::{Change, Went};
 use crate::check::Origin;
 use crate::diagnostic::Spanned;
@@ -390,7 +389,11 @@ impl Executor<'_> {
         let command = Some(act.command.to_string());
         if act.purpose == Purpose::Act || (self.is_dry_run() && act.output_file.is_some()) {
             if context.turn.is_unchanged && !self.is_dry_run() {
-                return Err(refuse_change(context));
+                // Nothing would watch this change.
+                let message = "a file has changed on this host since the run looked at it a moment ago";
+                return Err(context
+                    .fail(RunFailureKind::Refused, message)
+                    .with_help("start the run again"));
             }
             self.leave_out(context)?;
             self.check_deadline(context)?;

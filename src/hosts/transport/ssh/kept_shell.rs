@@ -12,8 +12,10 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use super::failure::Lost;
 use super::reply::{DRAIN_TIME, LONGEST_DRAIN, Reply};
-use super::text::{new_mark, write_end, write_kept_shell, write_request};
+use super::text::{new_mark, write_end, write_kept_shell};
+use crate::library::write_start_test;
 use crate::transport::capture::MarkedCapture;
+use crate::value::quote;
 
 /// A start-up file may wait for input, which a channel of its own would not give it.
 const LONGEST_START: Duration = Duration::from_secs(5);
@@ -56,6 +58,43 @@ pub(super) struct Question<'q> {
     /// The reply says which of these are started, which costs no fork.
     pub units: &'q [&'q str],
     pub limit: Duration,
+}
+
+/// One compound command, so that a request that is cut short does nothing. Its own lines begin with the mark.
+///
+/// What `may_linger` may leave a process behind that holds its output. It gets pipes of its own, whose readers drop that
+/// output once the connection has closed. The status may then overtake the output.
+fn write_request(question: &Question<'_>, mark: &str) -> String {
+    let Question {
+        text,
+        input,
+        may_linger,
+        units,
+        ..
+    } = *question;
+    let command = format!("(cd \"$1\" 2>/dev/null; set --; {text})");
+    let command = match input {
+        Some(input) => format!("printf %s {} | {command}", quote(input)),
+        None => format!("{command} </dev/null"),
+    };
+    let status = format!("echo \"{mark} status $?\"");
+    let body = if may_linger {
+        let relay = "{ trap '' PIPE; command -p cat || command -p cat >/dev/null; }";
+        // What the shell says of a command that a signal has ended is not the command's word.
+        let command = format!("{{ {command} 2>&5 3>&- 4>&- 5>&-; {status} >&4; }} 5>&1 >&3 2>/dev/null");
+        format!("{{ {{ {command} | {relay} >&2 2>/dev/null 3>&-; }} 3>&1 | {relay} 2>/dev/null; }} 4>&1")
+    } else {
+        format!("{command}; {status}")
+    };
+    let report = |unit: &&str| {
+        format!(
+            "{} && echo {mark} started {}; ",
+            write_start_test(unit),
+            quote(unit)
+        )
+    };
+    let reports: String = units.iter().map(report).collect();
+    format!("{{ echo {mark} begun; {body}; {reports}{}; }}\n", write_end(mark))
 }
 
 #[derive(Default)]

@@ -4,8 +4,6 @@ use std::collections::hash_map::RandomState;
 use std::fmt::Write;
 use std::hash::{BuildHasher, Hasher};
 
-use super::kept_shell::Question;
-use crate::library::write_start_test;
 use crate::shell::move_to_input;
 use crate::value::{as_root_anywhere, quote};
 
@@ -111,43 +109,6 @@ pub(super) fn write_change(sent: &str, by_login_shell: bool) -> String {
         return format!("SHLVL=0 exec setsid \"$SHELL\" -c {}", quote(sent));
     }
     format!("exec setsid {}", sent.strip_prefix("exec ").unwrap_or(sent))
-}
-
-/// One compound command, so that a request that is cut short does nothing. Its own lines begin with the mark.
-///
-/// What `may_linger` may leave a process behind that holds its output. It gets pipes of its own, whose readers drop that
-/// output once the connection has closed. The status may then overtake the output.
-pub(super) fn write_request(question: &Question<'_>, mark: &str) -> String {
-    let Question {
-        text,
-        input,
-        may_linger,
-        units,
-        ..
-    } = *question;
-    let command = format!("(cd \"$1\" 2>/dev/null; set --; {text})");
-    let command = match input {
-        Some(input) => format!("printf %s {} | {command}", quote(input)),
-        None => format!("{command} </dev/null"),
-    };
-    let status = format!("echo \"{mark} status $?\"");
-    let body = if may_linger {
-        let relay = "{ trap '' PIPE; command -p cat || command -p cat >/dev/null; }";
-        // What the shell says of a command that a signal has ended is not the command's word.
-        let command = format!("{{ {command} 2>&5 3>&- 4>&- 5>&-; {status} >&4; }} 5>&1 >&3 2>/dev/null");
-        format!("{{ {{ {command} | {relay} >&2 2>/dev/null 3>&-; }} 3>&1 | {relay} 2>/dev/null; }} 4>&1")
-    } else {
-        format!("{command}; {status}")
-    };
-    let report = |unit: &&str| {
-        format!(
-            "{} && echo {mark} started {}; ",
-            write_start_test(unit),
-            quote(unit)
-        )
-    };
-    let reports: String = units.iter().map(report).collect();
-    format!("{{ echo {mark} begun; {body}; {reports}{}; }}\n", write_end(mark))
 }
 
 fn with_mark(command: &str, mark: &str) -> String {

@@ -8,7 +8,7 @@ pub(super) mod node_order;
 pub(super) mod pace;
 mod pausing;
 mod scheduler;
-pub(super) mod unchanged;
+mod unchanged;
 
 use std::cell::RefCell;
 use std::rc::Rc;

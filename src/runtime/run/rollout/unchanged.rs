@@ -11,9 +11,9 @@ use crate::check::Origin;
 use crate::check::conventions::Hook;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
-use crate::journal::{Event, EventKind, RunFailureKind};
+use crate::journal::{Event, EventKind};
 use crate::plan::{OnStep, Plan, Step, StepKind};
-use crate::run::execution_context::{ExecutionContext, Interrupt};
+use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
 use crate::run::{RunOptions, SessionState};
 use crate::syntax::Mode;
@@ -116,12 +116,4 @@ async fn try_block(run: &Executor<'_>, context: &ExecutionContext, on: &OnStep, 
         }
     }
     passed
-}
-
-/// Nothing would watch such a change.
-pub(in crate::run) fn refuse_change(context: &ExecutionContext) -> Interrupt {
-    let message = "a file has changed on this host since the run looked at it a moment ago";
-    context
-        .fail(RunFailureKind::Refused, message)
-        .with_help("start the run again")
 }
