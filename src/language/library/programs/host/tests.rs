@@ -127,7 +127,7 @@ fn details_of_a_later_glance_explain_an_earlier_one() {
             0,
         ),
         (
-            "unit Id=app.service;Invocation=b;Stamp=b/active/8\nunit Id=app.service;ActiveState=active",
+            "unit Id=app.service;Invocation=b;Stamp=b/active/8\nunit Id=app.service;ActiveState=active;ActiveEnterTimestampMonotonic=500000000",
             0,
         ),
         ("unit Id=app.service;ActiveState=inactive;Type=simple", 1),
