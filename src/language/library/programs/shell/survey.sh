@@ -3,9 +3,13 @@ for name in $(uname -n) $(hostname -f 2>/dev/null); do echo "name=$name"; done
 for address in $(hostname -I 2>/dev/null); do echo "address=$address"; done
 if [ -d /run/systemd/system ]; then
     units=$(systemctl list-units --type=service --plain --no-legend --full) &&
-        files=$(systemctl list-unit-files --type=service --no-legend --full) &&
-        echo "$units" | awk 'NF { print "unit=" $1 }' &&
-        echo "$files" | awk '$2 == "enabled" && $1 !~ /@[.]/ { print "unit=" $1 }' || failed=yes
+        echo "$units" | awk 'NF { print "unit=" $1 }' || failed=yes
+    # These links are the enabled units. `systemctl list-unit-files` takes systemd most of a second.
+    for link in /etc/systemd/system/*.wants/*.service /etc/systemd/system/*.requires/*.service; do
+        case ${link##*/} in *@*) continue ;; esac
+        # A masked unit leads to /dev/null.
+        if [ -f "$link" ] && [ ! -c "/etc/systemd/system/${link##*/}" ]; then echo "unit=${link##*/}"; fi
+    done
 else
     for link in /etc/rc[23].d/S*; do echo "unit=${link##*/S??}"; done
 fi
