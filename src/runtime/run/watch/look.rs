@@ -65,7 +65,9 @@ impl Watch<'_> {
             // The comparison deals with a host that is still being worked on.
             let is_at_work = context.node() == Some(node)
                 || self.recall(node, |record| record.due.after_take_out.is_some());
-            !is_at_work && !watched.is_paused && watched.fresh_until <= now
+            // Its budget still counts a service that is not watched.
+            let is_watched = self.cap_of(node, watched) != Some(Duration::ZERO);
+            is_watched && !is_at_work && !watched.is_paused && watched.fresh_until <= now
         };
         Box::pin(self.look(context, is_due, false)).await.map(drop)
     }
