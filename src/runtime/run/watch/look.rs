@@ -196,7 +196,13 @@ impl Watch<'_> {
         let mut seen = Vec::new();
         let mut doubted = Vec::new();
         for (key, mut watched) in due {
-            let starts = self.read_starts(&there, &node, &watched).await;
+            // Only systemd knows for how long it had run before the watch began.
+            let needs_age = is_last && !self.time_left(&node, &watched, Health::Running, None).is_zero();
+            let starts = if needs_age {
+                None
+            } else {
+                self.read_starts(&there, &node, &watched).await
+            };
             if starts.is_none() || starts != watched.starts {
                 watched.starts = starts;
                 doubted.push((key, watched));
