@@ -159,7 +159,13 @@ fn what_takes_too_long_may_have_run() {
     for (way, reach) in both(&server) {
         // The connection is made beforehand, so that the limit is the command's.
         assert_eq!(reach.run("127.0.0.1", "true"), r#"0 "" """#);
-        for text in ["sleep 300", "yes", "yes >&2", "sleep 300 & wait"] {
+        // A change outlives its limit and its connection, so the floods must end by themselves.
+        for text in [
+            "sleep 300",
+            "timeout 5 yes",
+            "timeout 5 yes >&2",
+            "sleep 300 & wait",
+        ] {
             let mut late = request("127.0.0.1", text);
             late.limit = Duration::from_secs(2);
             assert_eq!(
