@@ -153,7 +153,7 @@ impl KeptShells {
             },
         };
         if question.is_change && !shell.has_setsid {
-            *slot = Some(shell).filter(|_| !kept.is_unfit.get());
+            *slot = (!kept.is_unfit.get()).then_some(shell);
             return None;
         }
         match shell.exchange(question, &mut reply, silence).await {
@@ -162,7 +162,7 @@ impl KeptShells {
             Err(Miss::Lost(lost)) => return Some(Err(lost)),
         }
         // A shell whose output something still holds would not read the next request.
-        *slot = Some(shell).filter(|_| reply.is_complete && !kept.is_unfit.get());
+        *slot = (reply.is_complete && !kept.is_unfit.get()).then_some(shell);
         Some(Ok(reply))
     }
 
