@@ -63,7 +63,7 @@ pub(super) struct Question<'q> {
 /// One compound command, so that a request that is cut short does nothing. Its own lines begin with the mark.
 ///
 /// What `may_linger` may leave a process behind that holds its output. It gets pipes of its own, whose readers drop that
-/// output once the connection has closed. The status may then overtake the output.
+/// output once the connection has closed. The status may then overtake the output, so a line follows that through each pipe.
 fn write_request(question: &Question<'_>, mark: &str) -> String {
     let Question {
         text,
@@ -80,8 +80,10 @@ fn write_request(question: &Question<'_>, mark: &str) -> String {
     let status = format!("echo \"{mark} status $?\"");
     let body = if may_linger {
         let relay = "{ trap '' PIPE; command -p cat || command -p cat >/dev/null; }";
+        let passed = format!("echo {mark} passed; echo {mark} passed >&5");
         // What the shell says of a command that a signal has ended is not the command's word.
-        let command = format!("{{ {command} 2>&5 3>&- 4>&- 5>&-; {status} >&4; }} 5>&1 >&3 2>/dev/null");
+        let command =
+            format!("{{ {command} 2>&5 3>&- 4>&- 5>&-; {status} >&4; {passed}; }} 5>&1 >&3 2>/dev/null");
         format!("{{ {{ {command} | {relay} >&2 2>/dev/null 3>&-; }} 3>&1 | {relay} 2>/dev/null; }} 4>&1")
     } else {
         format!("{command}; {status}")
@@ -315,13 +317,16 @@ impl OpenShell {
         reply: &mut Reply,
         question: &Question<'_>,
     ) -> Result<(), Miss> {
-        let (pause, longest) = if question.may_linger {
-            (DRAIN_TIME, LONGEST_DRAIN)
+        let longest = if question.may_linger {
+            LONGEST_DRAIN
         } else {
-            (question.limit, question.limit)
+            question.limit
         };
         let deadline = Instant::now() + longest;
         while !streams.have_ended() {
+            // On a busy host, the readers of the pipes may be late. Their silence says nothing until they have caught up.
+            let has_passed = streams.output.has_said("passed") && streams.errors.has_said("passed");
+            let pause = if has_passed { DRAIN_TIME } else { longest };
             let heard = timeout_at(deadline.min(Instant::now() + pause), self.session.listen()).await;
             if !heard.is_ok_and(|heard| streams.take(heard, reply).is_ok()) {
                 break;
