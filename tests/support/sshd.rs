@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 /// What a server has unless its own options, which come first, say otherwise.
 const DEFAULTS: &str = "UsePAM no\nStrictModes no\nPidFile none\nPasswordAuthentication no\nKbdInteractiveAuthentication no\n\
@@ -71,10 +72,18 @@ pub fn make_key(file: &Path, kind: &str, passphrase: &str) {
         .arg(file));
 }
 
-/// A port that nobody listens at.
+/// A port that nobody listens at. It lies below those that the kernel hands out, which another test could get meanwhile.
 pub fn free_port() -> u16 {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a port is free");
-    listener.local_addr().expect("it is bound").port()
+    const FIRST: u32 = 20_000;
+    const COUNT: u32 = 12_000;
+    static TAKEN: AtomicU32 = AtomicU32::new(0);
+    // Test programs that run side by side begin far apart.
+    let start = std::process::id() % COUNT * 499;
+    let next = || FIRST + (start + TAKEN.fetch_add(1, Ordering::Relaxed)) % COUNT;
+    let mut ports = std::iter::repeat_with(next).flat_map(u16::try_from);
+    ports
+        .find(|port| TcpListener::bind(("0.0.0.0", *port)).is_ok())
+        .expect("the ports never end")
 }
 
 /// A command line that runs as root, who alone may give a process accounts of its own.
