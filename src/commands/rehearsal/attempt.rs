@@ -115,7 +115,7 @@ impl BaselineResult {
             }
         }
         let acts = done.iter().map(|(act, _)| &**act);
-        acts.filter(|act| !crate::transport::StepPath::is_repair(act.path.as_str()))
+        acts.filter(|act| !act.is_repeatable && !crate::transport::StepPath::is_repair(act.path.as_str()))
             .find(|act| {
                 let left = allowed.entry(act.identity()).or_insert(1);
                 *left -= 1;

@@ -55,6 +55,8 @@ pub(super) struct Act {
     pub command: String,
     /// The service that it manages, and what it does with it.
     pub service: Option<(String, String)>,
+    /// Whether it is a cleanup of the module `files`, which a resume may send again without asking.
+    pub is_repeatable: bool,
 }
 
 impl Act {
@@ -548,6 +550,7 @@ impl<'s> FaultInjector<'s> {
             path: request.path.clone(),
             node: request.node.clone(),
             service: self.cluster.find_managed(&command),
+            is_repeatable: request.path.is_cleanup() && request.command.ends_soon && !request.command.is_own,
             // Questions and findings have it in this form.
             command: self.cluster.masked(command),
         }
