@@ -15,12 +15,12 @@ changes_in() {
 }
 # Sets $folders to those of the upgrades of this run, the first one first, and $changes.
 find_changes() {
-  lists="" folders="" changes=""
+  lists="" folders="" changes="" is_of_rollback=""
   set +f
   for list in /var/lib/quorate-packages/*/before; do
     [ -e "$list" ] || continue
-    read -r label <"${list%/*}/run" || exit 1
-    [ "$label" != "$1" ] || lists="$lists $list"
+    read -r label taken_back <"${list%/*}/run" || exit 1
+    [ "$label" != "$1" ] || lists="$lists $list" is_of_rollback=$taken_back
   done
   set -f
   [ -z "$lists" ] || lists=$(ls -tr $lists) || exit 1

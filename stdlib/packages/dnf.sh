@@ -84,6 +84,7 @@ dnf_plan_downgrade() {
   done
   # Only `install` brings back a package that another has replaced.
   action=downgrade
+  [ -z "$is_of_rollback" ] || action=install
   [ -z "$is_replaced" ] || [ "$manager" = yum ] || action="--setopt=obsoletes=0 install --allowerasing"
   # A version that is missing is no error for dnf.
   dnf_call --assumeno $action $items

@@ -1,8 +1,8 @@
-# Returns packages to the versions that they had before a run: TASK PATTERNS "" PATIENCE [RUN].
+# Returns packages to the versions that they had before a run: TASK PATTERNS HELD PATIENCE [RUN].
 #
 # With `look` as the first argument, it changes nothing. It prints a line for each package that would go `back`, for each
 # new `kernel`, for each pattern that has `matched` a change, and the reason if that is `impossible`. Otherwise it installs them.
-task=$security QUORATE_RUN=${5-$QUORATE_RUN}
+task=$security QUORATE_RUN=${5-${QUORATE_RUN##* }}
 [ "$(id -u)" = 0 ] || fail "a rollback needs root: set become = true in the inventory"
 [ -n "$QUORATE_RUN" ] || fail "a rollback needs the name of a run"
 find_changes "$QUORATE_RUN"
@@ -24,8 +24,12 @@ while read -r name old new; do
   [ "$old" != - ] || added="$added $name"
   [ -n "$name" ] || continue
   is_selected=""
+  [ "$manager" = apt ] && plain=${name%%:*} || plain=${name%.*}
+  # Only the runbook of its system knows whether its data can go back.
+  for item in $held; do
+    case $plain in ${item%=*}) continue 2 ;; esac
+  done
   for pattern in ${patterns:-*}; do
-    [ "$manager" = apt ] && plain=${name%%:*} || plain=${name%.*}
     case $plain in $pattern) is_selected=yes ;; *) continue ;; esac
     case "$matched " in *" $pattern "*) ;; *) matched="$matched $pattern" ;; esac
   done
@@ -51,6 +55,7 @@ fi
 if [ -n "$wanted" ]; then
   refresh
   "${manager}_plan_downgrade"
+  note_for_rollback
   "${manager}_downgrade"
   current=$(list_packages finished) || fail "cannot list the packages"
   for item in $wanted; do

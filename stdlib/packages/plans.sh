@@ -96,6 +96,17 @@ check_scripts() {
   echo "$found" >"$said"
   give_up "a package script failed"
 }
+# What a rollback needs. The work succeeds without it.
+note_packages() { list_packages >"$work/list" && mv "$work/list" "$QUORATE_FOLDER/$1"; }
+note_for_rollback() {
+  [ -n "$QUORATE_FOLDER" ] || return 0
+  rm -f "$QUORATE_FOLDER/after"
+  [ -e "$QUORATE_FOLDER/before" ] || {
+    note_packages before
+    systemctl list-units --type=service --state=running --plain --no-legend >"$QUORATE_FOLDER/units" 2>/dev/null
+  }
+  trap "note_packages after 2>/dev/null; rm -rf \"\$work\"" EXIT
+}
 refresh() {
   [ "$manager" = apt ] || [ "$(id -u)" = 0 ] || fail "$manager needs root: set become = true in the inventory"
   for item in $held; do patterns="$patterns ${item%=*}"; done

@@ -243,6 +243,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
             journaled,
             can_resume.then_some(&again),
             without,
+            environment.has_committed_paths().then(cluster_options),
             is_human,
             report_options.quiet,
             ended.as_ref().ok().map(|it| it.exit_code),
@@ -339,11 +340,12 @@ fn tell_end(notifier: Notifier, ended: &Result<Ending, ProjectError>, ledger: &L
     }
 }
 
-/// Ends the writing; what is said of it.
+/// Closes the journal, and says how to go on. `rollback_options` are there if the run has changed paths.
 fn close_journaled(
     journaled: JournaledRun,
     again: Option<&String>,
     without: Option<&NodeSet>,
+    rollback_options: Option<String>,
     is_human: bool,
     is_quiet: bool,
     exit_code: Option<u8>,
@@ -382,6 +384,11 @@ fn close_journaled(
                     }
                 }
                 Err(_) => {}
+            }
+            if let Some(options) = rollback_options {
+                told.push_str(&format!(
+                    "to take back what it has changed: quorate roll-back {name}{options}\n"
+                ));
             }
         }
     }

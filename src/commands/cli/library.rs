@@ -10,6 +10,7 @@ use super::arguments::{Arguments, CompletionFlags, ManFlags, NewFlags, RunbooksF
 use super::exit::{Exit, Stop};
 use super::streams::{print, say};
 use crate::check::conventions::is_for_quorate;
+use crate::inventory::{ALL_NODES, Inventory};
 use crate::library::{CLUSTERS, MODULES, ModuleEntry, RUNBOOKS, Shipped, list_module};
 use crate::project::{InventoryChoice, Project};
 use crate::value::quote;
@@ -141,9 +142,11 @@ pub(super) fn write_template(flags: &NewFlags) -> Result<Exit, Stop> {
         .system
         .iter()
         .chain(inventory.installation.systems.keys());
-    let body = match name.split('-').any(|word| word == "deploy") {
-        true => DEPLOY.to_owned(),
-        false => systems.find_map(|it| template_for(it)).unwrap_or(ANY.to_owned()),
+    let is_deploy = name.split('-').any(|word| word == "deploy");
+    let body = if is_deploy {
+        write_deploy(name, inventory)
+    } else {
+        systems.find_map(|it| template_for(it)).unwrap_or(ANY.to_owned())
     };
     let file = format!("{name}.runbook");
     write_new(Path::new(&file), &body.replace("NAME", name))?;
@@ -151,10 +154,34 @@ pub(super) fn write_template(flags: &NewFlags) -> Result<Exit, Stop> {
         Some(inventory) => format!("-i {} --sim", quote(&inventory.display().to_string())),
         None => "--sim".to_owned(),
     };
+    if is_deploy {
+        let inventory = on.strip_suffix("--sim").unwrap_or_default();
+        say(&format!(
+            "Check its hosts, paths and service. Then: quorate run {file} {inventory}--set release=1.0 --dry-run\n"
+        ));
+        return Ok(Exit::Done);
+    }
     say(&format!(
         "Try it: quorate run {file} {on}\nThen:   quorate rehearse {file} {on}\n"
     ));
     Ok(Exit::Done)
+}
+
+/// For the inventory's service that is named in `deploy-shop`, or else its first. Without one, the user must name a group.
+fn write_deploy(name: &str, inventory: &Inventory) -> String {
+    let services = inventory.installation.services.iter();
+    let service = services.min_by_key(|service| !name.contains(&service.name));
+    let groups = inventory.groups().map(|(group, _)| group);
+    let group = groups.min_by_key(|group| {
+        (
+            !group.contains("web") && !group.contains("app"),
+            *group == ALL_NODES,
+        )
+    });
+    let group = service.map(|service| service.group.as_str()).or(group);
+    DEPLOY
+        .replace("GROUP", group.unwrap_or(ALL_NODES))
+        .replace("SERVICE", service.map_or("app", |service| &service.name))
 }
 
 fn template_for(system: &str) -> Option<String> {

@@ -33,6 +33,7 @@ mod rehearse;
 mod repl;
 mod resume;
 mod resume_questions;
+mod roll_back;
 mod run;
 mod show;
 mod status;
@@ -140,6 +141,7 @@ fn carry_out_command(command: &Command, color: Color) -> Result<Exit, Stop> {
         Command::Run(flags) => run::run_script(flags, color),
         Command::On(flags) => on::run_on_nodes(flags, color),
         Command::TakeOut(flags) => absence::run_absence_command(&flags.host, Some(flags.length), color),
+        Command::RollBack(flags) => roll_back::roll_back(flags, color),
         Command::PutBack(flags) => absence::run_absence_command(flags, None, color),
         Command::Copy(flags) => copy::copy_files(flags, color),
         Command::Fetch(flags) => copy::fetch_files(flags, color),

@@ -5,7 +5,7 @@ use std::path::Path;
 use super::RunList;
 use crate::inventory::NodeName;
 use crate::journal::Opening;
-use crate::run::COPY_TITLE;
+use crate::run::{COPY_TITLE, ROLL_BACK_TITLE};
 use crate::value::quote;
 
 /// `options` are further ones of quorate, each after a blank. `None` if this machine lacks the run, or its text.
@@ -42,9 +42,16 @@ pub(crate) fn write_catch_up(run: &str, host: &NodeName, options: &str) -> Optio
     Some(format!("quorate run {}{options}", join(&words)))
 }
 
-/// What follows the options of `quorate on` or `quorate copy`.
+/// What follows the options of `quorate on`, `copy` or `roll-back`.
 fn operands(opening: &Opening, host: &NodeName) -> Option<Vec<String>> {
     let parameters = opening.parameters();
+    if opening.title == ROLL_BACK_TITLE {
+        return Some(vec![
+            parameters.get("of")?.clone(),
+            "--limit".to_owned(),
+            host.to_string(),
+        ]);
+    }
     if opening.title != COPY_TITLE {
         return Some(vec![host.to_string(), parameters.get("command")?.clone()]);
     }

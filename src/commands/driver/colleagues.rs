@@ -15,11 +15,11 @@ use crate::journal::{
 };
 use crate::lock::{DONE, FORGOTTEN, Notice, NoticeBoard, Notices, RUNNING};
 use crate::report::neutralise_text;
-use crate::run::{Ending, ROLLING_TITLE};
+use crate::run::{Ending, ROLL_BACK_TITLE, ROLLING_TITLE};
 use crate::transport::{Answer, Person, Question, QuestionKind, StepPath, Terminal, name_user, resume_names};
 
 /// These return a host to service, and change nothing else on it.
-const TAKE_OUT_TITLES: [&str; 2] = ["take-out", "put-back"];
+pub(super) const TAKE_OUT_TITLES: [&str; 2] = ["take-out", "put-back"];
 const REPEATS: &str = "and this run would repeat that work";
 /// How many unfinished runs a new run names.
 const MOST_NAMED: usize = 3;
@@ -88,7 +88,8 @@ impl<'a> Announcement<'a> {
             others: board.read().await,
             board,
             notice: RefCell::new(notice),
-            is_runbook: opening.script != "-" || opening.title == ROLLING_TITLE,
+            is_runbook: opening.script != "-"
+                || [ROLLING_TITLE, ROLL_BACK_TITLE].contains(&opening.title.as_str()),
             stopped_at: stopped_at(opening, entries),
             changed: changed.collect(),
             hosts: RefCell::default(),

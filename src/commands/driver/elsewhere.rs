@@ -47,7 +47,7 @@ impl Project {
     }
 
     /// Reads something from the nodes before a run has its own connections.
-    fn visit_nodes<T>(
+    pub(super) fn visit_nodes<T>(
         &self,
         connection: &ConnectionOptions,
         read: impl AsyncFnOnce(&SshTransport) -> T,

@@ -13,6 +13,7 @@ mod host_units;
 mod interrupted;
 mod journal_folder;
 mod journaled_run;
+mod kept_changes;
 mod local_files;
 pub(crate) mod locking;
 mod marks;
@@ -41,6 +42,7 @@ pub(crate) use journal_folder::{
     pause_file, verify_journal, write_export, write_now,
 };
 pub(crate) use journaled_run::{JournaledRun, RunArguments, absolute_ssh_config};
+pub(crate) use kept_changes::{Actor, KeptChanges, Survey, find_changed_hosts, find_lasting_commands};
 pub(crate) use locking::LockOptions;
 pub(crate) use marks::StepMark;
 pub(crate) use rehearsing::NOT_SEEN;

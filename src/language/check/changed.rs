@@ -63,9 +63,9 @@ pub(super) fn refuse_idle_changed(program: &Program, findings: &mut Findings) {
             continue;
         }
         let lack = if has_path {
-            "`copy` or `template` to that path"
+            "verb that changes that path, such as `copy`,"
         } else {
-            "`copy`, `template` or `install`"
+            "verb that sets it, such as `copy` or `install`,"
         };
         findings.push(EffectError::NeverChanged { lack, at });
     }
@@ -177,7 +177,8 @@ impl Walk<'_> {
         match self.program.origin(verb.span) {
             Origin::PACKAGES => _ = summary.targets.insert(Target::Packages),
             Origin::FILES if self.program.sets_changed(verb) => {
-                let target = call.arguments.of_parameter("target", 2);
+                let place = if self.program.sends_file(verb) { 2 } else { 0 };
+                let target = call.arguments.of_parameter("target", place);
                 summary.targets.insert(target.map_or(Target::AnyPath, target_of));
             }
             Origin::Standard(_) => {}

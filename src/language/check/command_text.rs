@@ -230,6 +230,24 @@ impl Checker<'_, '_> {
             input: &self.command_input,
         };
         let findings = judge(&text, &usage, at, &self.declared.bypasses, self.standpoint());
+        self.report_judged(findings, at);
+    }
+
+    /// Judges what a command would do that a verb stands for. No shell reads it, so its spelling does not matter.
+    pub(super) fn judge_equivalent(&mut self, template: &Template, at: Span) {
+        let usage = Usage {
+            purpose: Purpose::Act,
+            is_standard: false,
+            accepts_no: false,
+            input: "",
+        };
+        let text = self.shell_text(template);
+        let mut findings = judge(&text, &usage, at, &self.declared.bypasses, self.standpoint());
+        findings.retain(|finding| matches!(finding, Judged::Finding(_) | Judged::UnlessDown(..)));
+        self.report_judged(findings, at);
+    }
+
+    fn report_judged(&mut self, findings: Vec<Judged>, at: Span) {
         for finding in findings {
             match finding {
                 Judged::Finding(finding) => self.findings.push_overridable(finding),

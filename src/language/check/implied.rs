@@ -7,17 +7,18 @@ use std::borrow::Cow;
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use super::conventions::VOTES;
+use super::conventions::{SET_LINE, VOTES};
 use super::listed_words::constant_text;
 use super::module::Module;
 use super::services::read_members;
 use crate::diagnostic::{Problems, Span, Spanned, nearest};
 use crate::library::modules_declaring;
 use crate::library::write_not_failed;
+use crate::shell::write_posix_pattern;
 use crate::syntax::{
-    Arguments, Block, Declaration, Expression, Fact, GuardCall, Parameter, Service, ServiceAction,
-    ServiceCall, ServiceClause, Statement, Test, Tree, TypeExpression, Variable, VerbCall, WrittenBudget,
-    find_all, parse_script,
+    Arguments, Block, Declaration, Expression, Fact, GuardCall, Parameter, Quoting, Service, ServiceAction,
+    ServiceCall, ServiceClause, Statement, Template, TemplatePart, Test, Tree, TypeExpression, Variable,
+    VerbCall, WrittenBudget, find_all, parse_script,
 };
 
 const QUORUM: &str = "quorum";
@@ -89,6 +90,9 @@ impl<'m> Names<'m> {
         statements
             .iter()
             .any(|it| self.on_plain_units(it, module).is_some() || named_by_text(it, module).is_some())
+            || find_all::<VerbCall>(script)
+                .iter()
+                .any(|call| call.name.node.ends_with(SET_LINE))
             || tests.iter().any(|it| self.bare_succeeds(it).is_some())
     }
 
@@ -103,6 +107,8 @@ impl<'m> Names<'m> {
                     test.span,
                 )));
             }
+        } else if let Some(call) = node.downcast_mut::<VerbCall>() {
+            write_pattern_for_host(call);
         } else if let Some(block) = node.downcast_mut::<Block>() {
             let written = std::mem::take(block).into_iter();
             block.extend(
@@ -217,6 +223,21 @@ impl<'m> Names<'m> {
             || find_all::<Parameter>(script)
                 .iter()
                 .any(|it| it.name.node == name)
+    }
+}
+
+/// A host matches the pattern of `set-line`, with grep. The checker reports one that stays as it is.
+fn write_pattern_for_host(call: &mut VerbCall) {
+    for (_, value) in &mut call.arguments.named {
+        if let Expression::Regex(pattern) = &value.node
+            && call.name.node.ends_with(SET_LINE)
+            && let Ok(pattern) = write_posix_pattern(pattern)
+        {
+            value.node = Expression::Text(Template {
+                quoting: Quoting::Single,
+                parts: vec![Spanned::new(TemplatePart::Text(pattern), value.span)],
+            });
+        }
     }
 }
 

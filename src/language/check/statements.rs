@@ -104,6 +104,7 @@ impl Checker<'_, '_> {
                 self.scope.know(&name.node, constant_text(&value.node));
                 super::number_origin::remember(name, value, &mut self.scope);
             }
+            Statement::Verb(call) if super::file_arguments::refuse_unmatchable_pattern(self, call) => {}
             Statement::Verb(call) => {
                 self.verb_call(call, at);
                 super::file_arguments::judge_file_arguments(self, call);

@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use super::resolve::{Part, Resolved, Scope};
 use super::{Plan, Step, StepKind, steps_within};
-use crate::check::Origin;
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeSet;
@@ -52,7 +51,7 @@ impl Plan {
 
     fn sends_file(&self, step: &Step) -> bool {
         matches!(&step.kind, StepKind::Verb { verb, .. }
-            if self.program.sets_changed(verb) && self.program.origin(verb.span) == Origin::FILES)
+            if self.program.sends_file(verb))
     }
 
     fn renders(&self, step: &Step) -> bool {

@@ -405,6 +405,7 @@ impl<'p> PreviewBuilder<'p> {
             {
                 self.copy(scope)
             }
+            (StepKind::Verb { verb, .. }, _) if program.changes_path(verb) => self.path_change(scope, verb),
             (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, Hook::FirstReturn) => {
                 // A module that does not watch says so.
                 if let [only] = body

@@ -2,12 +2,13 @@
 
 use super::PreviewItem;
 use super::builder::{PreviewBuilder, described, remark};
-use crate::check::Origin;
+use crate::check::conventions::SET_LINE;
+use crate::check::{Origin, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
 use crate::plan::resolve::{Command, Scope};
-use crate::syntax::{CommandCall, Expression, Variable};
-use crate::value::{Value, quote};
+use crate::syntax::{CommandCall, Expression, Statement, Variable};
+use crate::value::{Truth, Value, quote};
 
 impl From<&Command> for PreviewItem {
     fn from(command: &Command) -> PreviewItem {
@@ -130,6 +131,45 @@ impl PreviewBuilder<'_> {
             ),
             item(&command, with_sudo(&command), has_file, Some(operands.file)),
         ]
+    }
+
+    /// The commands that a person would type. That for `set-line` is too long to read.
+    pub fn path_change(&self, scope: &Scope, verb: &VerbDefinition) -> Vec<PreviewItem> {
+        if verb.name != SET_LINE {
+            let by_hand = self.resolver.plan.program.verb_by_hand(verb);
+            return by_hand.map_or(Vec::new(), |verb| self.by_hand(scope, &verb.body));
+        }
+        let [target, line, pattern] =
+            ["target", "line", "replacing"].map(|name| self.resolver.word(scope, &variable(name)).0);
+        let place = match pattern.as_str() {
+            "''" => "unless it is there".to_owned(),
+            pattern => format!("in place of the one that matches {pattern}"),
+        };
+        vec![described(
+            format!("sets the line {line} in {target}, {place}"),
+            true,
+        )]
+    }
+
+    fn by_hand(&self, scope: &Scope, block: &[Spanned<Statement>]) -> Vec<PreviewItem> {
+        let items = block.iter().flat_map(|statement| match &statement.node {
+            Statement::Command(call) => vec![PreviewItem::from(&self.resolver.command(scope, call))],
+            Statement::If {
+                condition,
+                body,
+                otherwise,
+            } => {
+                let truth = self
+                    .resolver
+                    .evaluate(scope, |evaluator, frame| evaluator.truth(frame, condition));
+                match truth {
+                    Ok(Truth::No) => self.by_hand(scope, otherwise.as_deref().unwrap_or_default()),
+                    _ => self.by_hand(scope, body),
+                }
+            }
+            _ => Vec::new(),
+        });
+        items.collect()
     }
 
     /// A command that is given its input, and whether that is known; a secret is only named.

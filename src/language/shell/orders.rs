@@ -40,7 +40,7 @@ pub fn read_orders(text: &str) -> Vec<Option<Order>> {
 }
 
 /// The other statements of a command, if it has an order.
-pub fn without_orders(text: &str) -> Option<String> {
+pub(super) fn without_orders(text: &str) -> Option<String> {
     let orders = read_orders(text);
     let others = statements_of(text)
         .zip(&orders)

@@ -432,6 +432,13 @@ impl Scanner<'_> {
     /// Whether the slash at `at` begins a regular expression: only where one is taken.
     fn is_regex(&self, at: usize) -> bool {
         let before = &self.flat[..at];
+        // Any other verb may take a path there.
+        if before.ends_with(b" replacing=") {
+            let mut line = before.rsplit(|byte| b"\n;".contains(byte));
+            return line
+                .next()
+                .is_some_and(|line| line.windows(9).any(|word| word == b"set-line "));
+        }
         for key in [&b"until="[..], b"expect="] {
             if before.ends_with(key) {
                 return !before[..before.len() - key.len()]

@@ -17,7 +17,7 @@ use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut
 use crate::library::Observation;
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
-use crate::shell::{OPEN_OUTPUT_MARK, starts_units, take_warnings};
+use crate::shell::{OPEN_OUTPUT_MARK, OrderKind, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
 use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
 use crate::value::{CommandLine, Secret, Transfer, Type, Value};
@@ -107,6 +107,16 @@ impl Act {
             has_reply: Cell::default(),
             status: Cell::default(),
             reads_source: false,
+        }
+    }
+
+    /// What a statement such as `restart` tells its service.
+    pub fn service_order(&self) -> Option<(&ServiceTarget, OrderKind)> {
+        match &self.settles {
+            CompletionCheck::Repetition(service) => Some((service, OrderKind::Restart)),
+            CompletionCheck::Service(service, true) => Some((service, OrderKind::Start)),
+            CompletionCheck::Service(service, false) => Some((service, OrderKind::Stop)),
+            _ => None,
         }
     }
 }
@@ -343,7 +353,8 @@ impl Executor<'_> {
         {
             return Box::pin(self.ask_balancer_again(context, act, service.start_limit(), outcome)).await;
         }
-        let change = HostChange::of(self, context).filter(|_| context.undo.is_some());
+        let change = HostChange::of(self, context)
+            .filter(|_| context.undo.is_some() || self.left_hosts().is_rollback());
         let Some(change) = change else {
             return outcome;
         };
@@ -419,6 +430,9 @@ impl Executor<'_> {
             }
             if self.options.step {
                 self.ask_first(context, act).await?;
+            }
+            if let Some(change) = HostChange::of(self, context) {
+                Box::pin(change.record_ahead(act)).await;
             }
         }
         self.record(EventKind::StepStarted {

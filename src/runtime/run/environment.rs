@@ -9,6 +9,7 @@ use tokio::sync::Mutex;
 
 use super::absence::AbsenceStore;
 use super::callers::Callers;
+use super::change::HostRecord;
 use super::job::Author;
 use crate::inventory::{AbsenceCommand, NodeName, NodeSet};
 use crate::journal::Pausing;
@@ -42,6 +43,7 @@ pub struct RunEnvironment {
     pub author: OnceCell<Author>,
     /// For each module with a `way-back`, the hosts on which it has worked.
     pub labelled: RefCell<BTreeMap<String, NodeSet>>,
+    pub host_records: RefCell<BTreeMap<NodeName, HostRecord>>,
     /// The options that another command needs for the same cluster, each after a blank.
     pub cluster_options: OnceCell<String>,
     /// The hosts that another run has left out, and that this one has not changed since it looked at them.
@@ -65,6 +67,14 @@ pub struct RunEnvironment {
 }
 
 impl RunEnvironment {
+    /// Whether a host has kept a change of its paths, which `quorate roll-back` could take back.
+    pub fn has_committed_paths(&self) -> bool {
+        self.host_records
+            .borrow()
+            .values()
+            .any(|record| record.has_commit)
+    }
+
     /// The limit of a wait whose condition must hold for so long.
     pub fn limit_wait(&self, limit: Duration, holding: Duration) -> Duration {
         self.patience.map_or(limit, |it| limit.min(it + holding))

@@ -8,7 +8,11 @@ use crate::transport::Terminal;
 pub const ON_NODES_TITLE: &str = "on-nodes";
 pub const ROLLING_TITLE: &str = "on-rolling";
 pub const COPY_TITLE: &str = "copy-files";
-const ROLLBACK_TITLE: &str = "roll-back-nodes";
+/// That of `quorate roll-back`, and its question about the commands that stay.
+pub const ROLL_BACK_TITLE: &str = "roll-back";
+pub const COMMANDS_STAY: &str = "commands-stay";
+/// These take back the run that their parameter `of` names.
+pub const ROLLBACK_TITLES: [&str; 2] = [ROLL_BACK_TITLE, "roll-back-nodes"];
 
 /// What a run does, on whichever hosts.
 pub struct Job {
@@ -22,13 +26,14 @@ impl Job {
     /// `runbook` is empty at the prompt.
     pub fn of(plan: &Plan, runbook: &str) -> Job {
         let mut arguments = plan.arguments.iter();
-        let rolls_back = arguments.find(|(name, _)| name == "of" && runbook == ROLLBACK_TITLE);
+        let rolls_back = arguments.find(|(name, _)| name == "of" && ROLLBACK_TITLES.contains(&runbook));
         let work: Vec<String> = match runbook {
             ON_NODES_TITLE | ROLLING_TITLE | COPY_TITLE => {
                 let is_work = |name: &str| ["command", "target"].contains(&name) || name.starts_with("file-");
                 let arguments = plan.arguments.iter().filter(|(name, _)| is_work(name));
                 arguments.map(|(_, value)| value.to_string()).collect()
             }
+            ROLL_BACK_TITLE => rolls_back.iter().map(|(_, run)| run.to_string()).collect(),
             "" | "-" => steps_within(&plan.steps)
                 .map(|step| describe_step(&step.kind))
                 .collect(),

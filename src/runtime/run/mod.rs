@@ -75,7 +75,9 @@ pub use gate::inhibitors::INHIBITED;
 pub use gate::overrides::TAKEN_OUT;
 pub use gate::overrides::{Overrides, budget_name};
 pub use inspector::{Inspector, MemberLog, SystemStatus};
-pub use job::{Author, COPY_TITLE, Job, ON_NODES_TITLE, ROLLING_TITLE};
+pub use job::{
+    Author, COMMANDS_STAY, COPY_TITLE, Job, ON_NODES_TITLE, ROLL_BACK_TITLE, ROLLBACK_TITLES, ROLLING_TITLE,
+};
 pub use options::{Ending, RunOptions};
 pub use options::{Override, Without};
 pub use own_machine::{OWN_MACHINE, describe_own_machine, find_nodes_taken_down};

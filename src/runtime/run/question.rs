@@ -96,7 +96,8 @@ impl Executor<'_> {
         text: &Written,
         before_irreversible: bool,
     ) -> StepOutcome {
-        let kind = if before_irreversible {
+        let leaves_commands = name == super::COMMANDS_STAY && self.left_hosts().is_rollback();
+        let kind = if before_irreversible || leaves_commands {
             QuestionKind::Irreversible
         } else {
             QuestionKind::Confirm

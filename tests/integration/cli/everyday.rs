@@ -288,6 +288,8 @@ fn only_a_good_status_responds() {
 fn a_new_deploy_passes_its_rehearsal() {
     let place = Place::new();
     place.write("cluster.toml", "name = 'shop'\ngroups.web = 'w[1-2]'\n");
+    std::fs::create_dir_all(place.folder.path().join("releases/1")).expect("the folder is writable");
+    place.write("releases/1/app", "new\n");
     place.run(&["new", "deploy"]).ends(0);
     assert!(
         !place
@@ -297,9 +299,25 @@ fn a_new_deploy_passes_its_rehearsal() {
             .contains("warning")
     );
     place
-        .run(&["run", "deploy", "-i", "cluster.toml", "--sim"])
+        .run(&[
+            "run",
+            "deploy",
+            "-i",
+            "cluster.toml",
+            "--sim",
+            "--set",
+            "release=1",
+        ])
         .ends(0);
     place
-        .run(&["rehearse", "deploy", "-i", "cluster.toml", "--sim"])
+        .run(&[
+            "rehearse",
+            "deploy",
+            "-i",
+            "cluster.toml",
+            "--sim",
+            "--set",
+            "release=1",
+        ])
         .ends(0);
 }

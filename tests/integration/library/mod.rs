@@ -8,6 +8,7 @@ mod limit;
 mod own_services;
 mod packages;
 mod patch_night;
+mod paths;
 mod plain_units;
 mod private_names;
 mod storage_layout;

@@ -215,8 +215,8 @@ fn units_are_judged_by_their_whole_names() {
 }
 
 #[test]
-fn the_shell_files_of_packages_are_clean() {
-    let folder = crate::support::root().join("stdlib/packages");
+fn the_shell_files_of_modules_are_clean() {
+    let folder = crate::support::root().join("stdlib");
     let mut files = crate::support::files_below(&folder);
     files.retain(|it| it.extension().is_some_and(|ending| ending == "sh"));
     let output = Command::new("shellcheck")

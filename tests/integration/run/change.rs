@@ -11,6 +11,8 @@ use crate::support::{
 };
 
 const CHANGES: [&str; 4] = ["copy", "template", "command", "both"];
+/// The changes that have no local source.
+const PATH_CHANGES: [&str; 4] = ["set-line", "link", "make-folder", "remove"];
 const EFFECTS: [&str; 3] = ["reload", "restart", "script"];
 const FAULTS: [&str; 7] = ["none", "step", "works", "watch", "flaw", "refusal", "time-limit"];
 const WAYS: [&str; 3] = ["runbook", "prompt", "resume"];
@@ -21,9 +23,9 @@ const CUTS: [&str; 3] = ["before-restart", "check", "rollback"];
 /// What the operator does next: a resume, the same command, the same without the journal, or the same with the old source.
 const SEQUELS: [&str; 4] = ["resume", "again", "elsewhere", "reverted"];
 
-const NAMESPACES: &str = "--user --map-root-user --mount --net --pid --kill-child --mount-proc";
+pub(super) const NAMESPACES: &str = "--user --map-root-user --mount --net --pid --kill-child --mount-proc";
 
-const INVENTORY: &str = "name = 'change'\n[groups]\nweb = 'w[1-2]'\nquorate_lock = 'w1'\n\
+pub(super) const INVENTORY: &str = "name = 'change'\n[groups]\nweb = 'w[1-2]'\nquorate_lock = 'w1'\n\
     [nodes.w1]\nconnection = 'local'\nenvironment.HOST = 'w1'\n[nodes.w2]\nconnection = 'local'\nenvironment.HOST = 'w2'\n\
     [services.shop]\non = 'web'\nunit = 'shop'\nworks = 'shop works'\nleave = 'shop leave'\nback = 'shop back'\n\
     watch = '2s'\nstart-limit = '2s'\n";
@@ -49,6 +51,10 @@ impl Row {
             "command" => r#"note "no file""#,
             "template" => r#"template "conf.j2" to "state/$node/conf""#,
             "folder" => r#"copy "site/" to "state/$node""#,
+            "set-line" => r#"set-line "state/$node/conf" new replacing=/^old$/"#,
+            "link" => r#"link "state/$node/conf" to second"#,
+            "make-folder" => r#"make-folder "state/$node/made""#,
+            "remove" => r#"remove "state/$node/conf""#,
             _ => r#"copy "conf" to "state/$node/conf""#,
         };
         let placed = match self.place {
@@ -72,11 +78,13 @@ impl Row {
             _ => r#"run "shop apply""#,
         };
         let if_changed = format!("if changed < {effect} >");
-        steps.push(if self.change == "template" || self.cut.is_some() {
-            &if_changed
-        } else {
-            effect
-        });
+        steps.push(
+            if self.change == "template" || PATH_CHANGES.contains(&self.change) || self.cut.is_some() {
+                &if_changed
+            } else {
+                effect
+            },
+        );
         steps.extend(match self.fault {
             "step" => Some(r#"run "false""#),
             "refusal" if self.effect != "restart" => Some(r#"require (succeeds "false")"#),
@@ -93,9 +101,9 @@ impl Row {
 
     fn new_state(self) -> &'static str {
         match self.change {
-            "copy" | "template" | "folder" => "new old",
             "command" => "old new",
-            _ => "new new",
+            "both" => "new new",
+            _ => "new old",
         }
     }
 
@@ -255,11 +263,13 @@ impl Row {
         let is_budget = (self.fault, self.effect) == ("refusal", "restart");
         let is_reached = match self.cut {
             Some("check") => ["none", "works", "watch", "flaw"].contains(&self.fault),
-            Some("rollback") => !["none", "time-limit"].contains(&self.fault),
+            // The stand-in cuts at a `mv`.
+            Some("rollback") => !["none", "time-limit"].contains(&self.fault) && self.change != "make-folder",
             _ => true,
         };
         // The old source does not take a command back.
-        is_reached && !is_budget && (self.change, self.way) != ("both", "reverted")
+        let has_source = self.change != "both" && !PATH_CHANGES.contains(&self.change);
+        is_reached && !is_budget && (has_source || self.way != "reverted")
     }
 
     fn pairs(self) -> Vec<[(usize, &'static str); 2]> {
@@ -282,7 +292,10 @@ fn read_file(state: &Path, name: &str) -> String {
 /// Rows with a cut that have every possible pair of values.
 fn cut_rows() -> Vec<Row> {
     let mut all = Vec::new();
-    for change in ["copy", "template", "folder", "both"] {
+    for change in ["copy", "template", "folder", "both"]
+        .into_iter()
+        .chain(PATH_CHANGES)
+    {
         for effect in EFFECTS {
             for fault in FAULTS {
                 for way in SEQUELS {
@@ -317,7 +330,7 @@ fn cut_rows() -> Vec<Row> {
 fn rows() -> Vec<Row> {
     let mut rows = Vec::new();
     // The place moves on with each axis, so that it meets every value of each.
-    for (one, change) in CHANGES.into_iter().enumerate() {
+    for (one, change) in CHANGES.into_iter().chain(PATH_CHANGES).enumerate() {
         for (two, effect) in EFFECTS.into_iter().enumerate() {
             for (three, fault) in FAULTS.into_iter().enumerate() {
                 rows.extend(WAYS.into_iter().enumerate().map(|(four, way)| Row {

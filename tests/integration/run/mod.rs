@@ -7,6 +7,7 @@ mod golden;
 mod own_machine;
 mod reading;
 mod real_shells;
+mod roll_back;
 mod watch;
 mod way_back;
 mod way_out;

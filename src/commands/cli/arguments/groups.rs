@@ -10,7 +10,7 @@ use super::{Arguments, HELP_WIDTH};
 const MARGIN: usize = 15;
 
 const GROUPS: [(&str, &str); 6] = [
-    ("Everyday", "init status check plan run resume repl"),
+    ("Everyday", "init status check plan run resume roll-back repl"),
     ("Without a runbook", "on copy fetch take-out put-back"),
     (
         "Writing runbooks",

@@ -8,6 +8,7 @@ mod journal;
 mod library;
 mod on;
 mod rehearse;
+mod roll_back;
 mod shared;
 
 use std::ffi::OsString;
@@ -26,6 +27,7 @@ pub(super) use journal::{
 pub(super) use library::{CompletionFlags, ManFlags, ModulesFlags, NewFlags, RunbooksFlags};
 pub(super) use on::OnFlags;
 pub(super) use rehearse::RehearseFlags;
+pub(super) use roll_back::RollBackFlags;
 use shared::read_timeout;
 pub(super) use shared::{
     ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, RunbookFlags, SshFlags, WindowFlags,
@@ -103,6 +105,7 @@ impl Command {
                     | Command::Copy(_)
                     | Command::Fetch(_)
                     | Command::Resume(_)
+                    | Command::RollBack(_)
                     | Command::Pause(_)
                     | Command::Expand(_)
                     | Command::RunExpanded(_)
@@ -162,6 +165,11 @@ pub(super) enum Command {
         after_help = "Examples:\n  quorate resume          the newest run, if it is unfinished\n  quorate resume deploy --mark done 'run \"./migrate\"' web2 'done by hand'\n  quorate resume --from run.json -i cluster.toml"
     )]
     Resume(ResumeFlags),
+    /// Take back what a run has changed: files, links, folders and packages.
+    #[command(
+        after_help = "Examples:\n  quorate roll-back              your newest change\n  quorate roll-back 20270108-181003-deploy-6982 --dry-run"
+    )]
+    RollBack(RollBackFlags),
     /// Pause a run from another terminal; the hosts in progress finish first.
     #[command(after_help = "Example: quorate pause --reason 'the batch job starts early'")]
     Pause(PauseFlags),

@@ -7,6 +7,7 @@ pub(super) mod filters;
 pub(super) mod host;
 pub(super) mod network;
 pub(super) mod packages;
+mod paths;
 pub(super) mod services;
 pub(super) mod transfers;
 pub(crate) mod trees;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::copies::{compare, hash};
-use super::trees;
+use super::{paths, trees};
 use crate::inventory::matches_glob;
 use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
@@ -91,6 +91,14 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             let mark = format!("{}/whole", backup(target, node, slot));
             quiet(i32::from(world.read_file(host, &mark).is_some()))
         }
+        [
+            "look-line" | "put-line" | "differ-line" | "look-link" | "look-folder" | "look-removal",
+            ..,
+        ]
+        | [
+            "put-link" | "put-folder" | "put-removal" | "back-path" | "is-back-path",
+            ..,
+        ] => paths::run(world, host, &arguments[1..]),
         ["pending" | "note" | "forget", ..] => quiet(0),
         ["whole", target, node, slot] => {
             let mark = format!("{}/whole", backup(target, node, slot));
@@ -148,12 +156,12 @@ fn state_of(world: &World, host: usize, target: &str, sum: &str) -> &'static str
     }
 }
 
-fn backup(target: &str, node: &str, slot: &str) -> String {
+pub(super) fn backup(target: &str, node: &str, slot: &str) -> String {
     let at = target.rfind('/').map_or(0, |at| at + 1);
     format!("{}.{}.{node}.{slot}.old", &target[..at], &target[at..])
 }
 
-fn free_slot(world: &World, host: usize, target: &str, node: &str) -> usize {
+pub(super) fn free_slot(world: &World, host: usize, target: &str, node: &str) -> usize {
     let is_free = |slot: &usize| {
         let backup = backup(target, node, &slot.to_string());
         world.read_file(host, &backup).is_none() && world.hosts[host].files_in(&backup).is_empty()

@@ -157,6 +157,23 @@ pub(super) fn put(world: &mut World, host: usize, target: &str, former: &str, ar
     node.files.insert(format!("{former}/whole"), kept);
 }
 
+/// Notes what is at and below a path, for `take_back`.
+pub(super) fn back_up(node: &mut Host, target: &str, former: &str) {
+    let below = node
+        .files
+        .keys()
+        .filter(|path| Path::new(path).starts_with(target));
+    let paths = below.map(String::as_str).chain([target]);
+    let is_new = !node.directories.contains(target);
+    let kept = write(&Former {
+        files: paths
+            .map(|path| (path.to_owned(), node.files.get(path).cloned()))
+            .collect(),
+        folders: is_new.then(|| target.to_owned()).into_iter().collect(),
+    });
+    node.files.insert(format!("{former}/whole"), kept);
+}
+
 pub(super) fn take_back(node: &mut Host, former: &str) {
     let kept = node.files.remove(&format!("{former}/whole"));
     let Some(kept) = kept.and_then(|kept| serde_json::from_str::<Former>(&kept).ok()) else {

@@ -65,9 +65,26 @@ pub(crate) const CHANGED: &str = "changed";
 pub const CHANGED_PROBE: &str = "quorate-changed";
 /// The probe by which `copy` asks for its local file or folder.
 pub const SOURCE_PROBE: &str = "quorate-source";
+/// Verbs of `files` that the checker knows.
+pub(crate) const SET_LINE: &str = "set-line";
+pub(crate) const REMOVE: &str = "remove";
+/// Those that change a path on the host, without a local file.
+pub(crate) const PATH_VERBS: [&str; 4] = [SET_LINE, "link", "make-folder", REMOVE];
 /// Standard modules that a script has without a `use` line if it calls one of these verbs or guards.
 pub const IMPLIED_BY: [(&str, &[&str]); 3] = [
-    ("files", &["copy", "fetch", "template", "install"]),
+    (
+        "files",
+        &[
+            "copy",
+            "fetch",
+            "template",
+            "install",
+            SET_LINE,
+            "link",
+            "make-folder",
+            REMOVE,
+        ],
+    ),
     ("packages", &["install"]),
     ("base", &["pause", "responds", "listens"]),
 ];

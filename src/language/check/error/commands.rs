@@ -47,6 +47,14 @@ pub enum CommandError {
         at: Span,
     },
 
+    #[error("a host cannot match this pattern: {why}")]
+    #[diagnostic(code(check::bad_pattern))]
+    UnmatchablePattern {
+        why: String,
+        #[label("this one")]
+        at: Span,
+    },
+
     /// A text that no shell can read.
     #[error("this command is not valid shell: {why}")]
     #[diagnostic(

@@ -253,7 +253,10 @@ impl SafetyAnalysis<'_, '_> {
                 self.reboot(at, state, flow);
                 self.check_hosts_down(&arguments.named, at, flow);
             }
-            Statement::Verb(call) => self.verb(call, state, flow),
+            Statement::Verb(call) => {
+                self.taken_files(at, state, flow);
+                self.verb(call, state, flow);
+            }
             Statement::Confirm { .. } => state.is_confirmed = true,
             Statement::Require { test, .. } => self.asked(&test.node, state),
             Statement::Wait { test, otherwise, .. } => {

@@ -5,13 +5,14 @@ use super::error::CommandWarning;
 use super::rollout::Rollout;
 use super::{FlowContext, SafetyAnalysis, State, find};
 use crate::check::Effect;
+use crate::check::conventions::REMOVE;
 use crate::check::pace::Disruption;
 use crate::check::settings::risk::{Call, Risk, RiskScope};
 use crate::diagnostic::{Span, Spanned};
-use crate::syntax::{Arguments, Expression, ServiceAction, Statement, find_all};
+use crate::syntax::{Arguments, Expression, ServiceAction, Statement, VerbCall, find_all};
 
 impl SafetyAnalysis<'_, '_> {
-    /// `copy`, `reboot` and `restart unit NAME` have the risks of plain commands.
+    /// `copy`, `remove`, `reboot` and `restart unit NAME` have the risks of plain commands.
     pub(super) fn check_statement_risks(
         &mut self,
         written: &Spanned<Statement>,
@@ -22,7 +23,7 @@ impl SafetyAnalysis<'_, '_> {
             Statement::Service(call) => {
                 matches!(call.arguments.positional.first().map(|it| &it.node), Some(Expression::Word(word)) if word == "unit")
             }
-            Statement::Verb(call) => ["copy", "template"].contains(&call.name.node.as_str()),
+            Statement::Verb(call) => ["copy", "template", REMOVE].contains(&call.name.node.as_str()),
             Statement::Reboot(_) => true,
             _ => false,
         };
@@ -51,10 +52,18 @@ impl SafetyAnalysis<'_, '_> {
             ),
             Statement::Reboot(_) => ("reboot", String::new()),
             Statement::Verb(call) if call.name.node == "template" => ("copy", words(&call.arguments)),
+            Statement::Verb(call) if self.is_removal(call, flow) => {
+                ("rm", format!("-r {}", words(&call.arguments)))
+            }
             Statement::Verb(call) => (call.name.node.as_str(), words(&call.arguments)),
             _ => return Vec::new(),
         };
         vec![(program.to_owned(), arguments)]
+    }
+
+    fn is_removal(&self, call: &VerbCall, flow: &FlowContext) -> bool {
+        let verb = find(&self.declared.verbs, &flow.module, &call.name.node);
+        verb.is_some_and(|verb| verb.is_built_in && verb.module == "files" && verb.name == REMOVE)
     }
 
     pub(super) fn check_risks(&mut self, calls: &[Call], at: Span, state: &State, flow: &FlowContext) {

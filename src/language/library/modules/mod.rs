@@ -2,6 +2,7 @@
 
 mod contents;
 mod declared;
+mod rollback;
 mod shipped;
 mod stdlib;
 
@@ -9,6 +10,7 @@ pub use contents::ModuleEntry;
 pub use contents::list_module;
 pub(crate) use declared::write_not_failed;
 pub use declared::{declared_heading, write_declared_module, write_with_host};
+pub use rollback::{RollbackBlock, RollbackRestart, RollbackRunbook};
 pub use shipped::{CLUSTERS, MODULES, RUNBOOKS, Shipped};
 pub use stdlib::is_private_name;
 pub(crate) use stdlib::modules_declaring;

@@ -12,8 +12,8 @@ pub struct Shipped {
 
 /// The shell files of a module, as its constants. So the text of a module is complete, also in a journal.
 macro_rules! shell_constants {
-    ($($constant:literal = $($file:literal)+;)*) => {
-        concat!($("\nlet ", $constant, " = '\n", $(include_str!(concat!("../../../../stdlib/packages/", $file, ".sh")),)+ "'\n"),*)
+    ($folder:literal, $($constant:literal = $($file:literal)+;)*) => {
+        concat!($("\nlet ", $constant, " = '\n", $(include_str!(concat!("../../../../stdlib/", $folder, "/", $file)),)+ "'\n"),*)
     };
 }
 
@@ -38,21 +38,28 @@ pub const RUNBOOKS: &[Shipped] = shipped!("scripts", ".runbook",
     "rabbitmq-rolling-restart" "zookeeper-rolling-restart" "kafka-rolling-restart");
 
 /// The standard modules.
-pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "alertmanager" "base" "ceph" "elasticsearch" "etcd" "files"
+pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "alertmanager" "base" "ceph" "elasticsearch" "etcd"
+    "files" + shell_constants!("files",
+        "_keeping" = "keep.sh";
+        "_line" = "line.sh";
+        "_paths" = "paths.sh";
+        "_taking-back" = "take-back.sh";
+        "_record-reader" = "record.awk";
+    );
     "galera" "haproxy" "kafka" "kubernetes"
-    "packages" + shell_constants!(
-        "_prelude-program" = "prelude";
-        "_plans-program" = "plans" "apt" "dnf" "yum" "zypper";
-        "_look-program" = "look";
-        "_install-program" = "install";
-        "_missing-program" = "missing";
-        "_add-program" = "add";
-        "_changes-program" = "changes";
-        "_downgrade-program" = "downgrade";
-        "_ask-reboot-program" = "reboot";
-        "_ask-outdated-program" = "outdated";
-        "_detach-program" = "detach";
-        "_await-program" = "await";
+    "packages" + shell_constants!("packages",
+        "_prelude-program" = "prelude.sh";
+        "_plans-program" = "plans.sh" "apt.sh" "dnf.sh" "yum.sh" "zypper.sh";
+        "_look-program" = "look.sh";
+        "_install-program" = "install.sh";
+        "_missing-program" = "missing.sh";
+        "_add-program" = "add.sh";
+        "_changes-program" = "changes.sh";
+        "_downgrade-program" = "downgrade.sh";
+        "_ask-reboot-program" = "reboot.sh";
+        "_ask-outdated-program" = "outdated.sh";
+        "_detach-program" = "detach.sh";
+        "_await-program" = "await.sh";
     );
     "patroni" "pstorage" "rabbitmq" "redis" "systemd" "zookeeper");
 

@@ -4,6 +4,7 @@ mod daemon;
 mod host;
 mod lock;
 mod observer;
+mod record;
 mod unit;
 
 pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
@@ -14,6 +15,7 @@ pub use host::{
 pub use lock::{LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file};
 pub(crate) use observer::observer_word;
 pub use observer::{OBSERVER_MARK, Observation, observe, searches_processes};
+pub use record::{RECORD_PROGRAM, RecordSummary};
 pub use unit::{
     SERVER_UNIT_PROGRAM, SURVEY_PROGRAM, UNIT_PROGRAM, UnitState, find_roughly_asked, write_start_test,
 };

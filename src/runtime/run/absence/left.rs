@@ -12,7 +12,7 @@ use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::{Absence, AbsenceCommand, Absences, NodeName, NodeSet, Standing, WITHOUT};
 use crate::journal::Event;
 use crate::library::HostState;
-use crate::plan::OnStep;
+use crate::plan::{OnStep, ServiceTarget};
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::gate::forecast::Obstacle;
@@ -59,6 +59,33 @@ impl LeftHosts<'_, '_> {
     pub fn is_rollback(&self) -> bool {
         let author = self.0.environment.author.get();
         author.is_some_and(|author| author.job.rolls_back.is_some())
+    }
+
+    /// A rollback first does those of these hosts on which a service is down. Any other run gets none.
+    pub async fn find_broken(
+        &self,
+        context: &ExecutionContext,
+        nodes: &NodeSet,
+    ) -> Result<NodeSet, Interrupt> {
+        let run = self.0;
+        let program = &run.plan.program;
+        let mut broken = NodeSet::default();
+        for service in program.guarded_services().filter(|_| self.is_rollback()) {
+            if program.has_specific_budget(service) && !run.group_of(service).intersection(nodes).is_empty() {
+                let counted = run
+                    .gate()
+                    .count_members(context, &ServiceTarget::whole(service.clone()))
+                    .await?;
+                broken.insert_all(
+                    &nodes
+                        .iter()
+                        .filter(|node| counted.is_surely_down(node))
+                        .cloned()
+                        .collect(),
+                );
+            }
+        }
+        Ok(broken)
     }
 
     /// Whether the run is meant to work on a host although that is out: it has the job of the record, or names no host in

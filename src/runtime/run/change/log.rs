@@ -12,7 +12,7 @@ use crate::run::act::{Act, CompletionCheck};
 use crate::run::cleanup::Cleanup;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
-use crate::shell::{Order, OrderKind, only_looks, read_orders, without_orders};
+use crate::shell::{Order, OrderKind, others_only_look, read_orders};
 use crate::transport::StepPath;
 use crate::value::CommandLine;
 
@@ -20,7 +20,7 @@ use crate::value::CommandLine;
 pub(in crate::run) struct ChangeLog {
     /// Whether anything in the block has acted, also on another machine or by hand.
     pub(super) has_acted: bool,
-    /// What `copy`, `template` and `install` have changed, or have found unfinished.
+    /// What the verbs of `files` and `install` have changed, or have found unfinished.
     pub(super) pending: Vec<PendingChange>,
     /// The steps by which the host forgets those, if a failure has come first.
     pub(super) put_off: Vec<Cleanup>,
@@ -117,7 +117,6 @@ impl HostChange<'_, '_> {
     pub fn note(&self, act: &Act, has_succeeded: bool) {
         let context = self.context;
         let program = &self.run.plan.program;
-        let is_added = |hook: Hook| hook.takes_out() || hook == Hook::ChangingBlock;
         let is_copy = program.origin(context.span) == Origin::FILES;
         if is_copy && is_forgetting(context) {
             return;
@@ -125,21 +124,12 @@ impl HostChange<'_, '_> {
         if is_copy {
             self.log().note_copy(context, has_succeeded);
         }
-        if context.is_hook
-            || context.hooks.any(is_added)
-            || StepPath::is_repair(context.path.as_str())
-            || context.undo.is_some_and(|it| it.is_repetition)
-        {
+        if !self.is_own_step() {
             return;
         }
-        let (service, kind) = match &act.settles {
-            CompletionCheck::Repetition(service) => (Some(service), OrderKind::Restart),
-            CompletionCheck::Service(service, true) => (Some(service), OrderKind::Start),
-            CompletionCheck::Service(service, false) => (Some(service), OrderKind::Stop),
-            _ => (None, OrderKind::Reload),
-        };
-        let orders = match service {
-            Some(service) => vec![Some(self.order_to(service, kind))],
+        let service = act.service_order().map(|(service, _)| service);
+        let orders = match act.service_order() {
+            Some((service, kind)) => vec![Some(self.order_to(service, kind))],
             None if is_copy => vec![None],
             None => read_orders(act.command.as_str()),
         };
@@ -170,6 +160,16 @@ impl HostChange<'_, '_> {
                 (None, None) => log.note_command(&act.command, has_succeeded),
             }
         }
+    }
+
+    /// Whether the step is part of the change, and none that quorate has added around it.
+    pub(super) fn is_own_step(&self) -> bool {
+        let context = self.context;
+        let is_added = |hook: Hook| hook.takes_out() || hook == Hook::ChangingBlock;
+        !context.is_hook
+            && !context.hooks.any(is_added)
+            && !StepPath::is_repair(context.path.as_str())
+            && !context.undo.is_some_and(|undo| undo.is_repetition)
     }
 
     fn order_to(&self, target: &ServiceTarget, kind: OrderKind) -> Order {
@@ -277,9 +277,4 @@ impl ChangeLog {
             activation.is_stale |= activation.number > since;
         }
     }
-}
-
-/// Whether a command is known only to look, apart from its orders to services: `nginx -t && systemctl reload nginx`.
-fn others_only_look(command: &str) -> bool {
-    only_looks(command) || without_orders(command).is_some_and(|rest| only_looks(&rest))
 }

@@ -7,15 +7,17 @@
 //! | change | the steps; `pools` takes the host out and returns it | roll back |
 //! | check | here: `works`, the comparison and the flaws, then the return, then the first host's watch | roll back |
 //! | roll back | `rollback`, from what `log` has noted | the host stays out |
-//! | commit | here: the undos are discarded, and the backups deleted | roll back |
+//! | commit | here: the undos are discarded, and the backups kept | roll back |
 //!
-//! Until its commit or the end of its rollback, the host itself remembers a change; see `notes`.
+//! Until its commit or the end of its rollback, the host itself remembers a change; see `notes`. For a later
+//! `quorate roll-back`, it keeps a `record`.
 
 mod admit;
 pub(super) mod log;
 mod notes;
 mod pending;
 pub(super) mod pools;
+mod record;
 mod rollback;
 mod summary;
 mod survey;
@@ -33,6 +35,7 @@ use crate::journal::{RunFailureKind, RunHistory};
 use crate::plan::{OnStep, Step};
 use crate::value::Value;
 
+pub(super) use record::HostRecord;
 pub(super) use survey::survey;
 
 /// The change of the host's block that `context` lies in.

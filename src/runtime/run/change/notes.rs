@@ -63,11 +63,14 @@ impl HostChange<'_, '_> {
         Some(Value::text(outcome.output))
     }
 
+    /// A dry run has none, only words in its place.
+    pub(super) fn run_id(&self) -> Option<&str> {
+        let author = self.run.environment.author.get()?;
+        Some(author.run.as_str()).filter(|run| !run.contains(' '))
+    }
+
     fn name_change(&self) -> String {
-        let author = self.run.environment.author.get();
-        // A dry run has no id, only words in its place.
-        let run = author.map(|author| author.run.as_str());
-        let run = run.filter(|run| !run.contains(' ')).unwrap_or("-");
+        let run = self.run_id().unwrap_or("-");
         let turn = if self.has_changed_target() {
             "again"
         } else {
@@ -94,7 +97,7 @@ impl HostChange<'_, '_> {
     }
 
     /// The change whose `undo` this is.
-    fn pending(&self) -> Option<PendingChange> {
+    pub(super) fn pending(&self) -> Option<PendingChange> {
         let log = self.log();
         let mut changes = log.pending.iter().rev();
         changes.find(|change| change.is_at(self.context)).cloned()

@@ -15,6 +15,8 @@ pub(super) const RESOLVED: &str = "_path";
 /// How its step names the backup, and the answer for a new file.
 const BACKUP: &str = "backup: ";
 const NO_BACKUP: &str = "none";
+/// The other verbs print the words of a command instead, with the escapes of a record.
+const RESTORE: &str = "restore: ";
 
 #[derive(Debug, Clone)]
 pub(super) struct PendingChange {
@@ -102,8 +104,8 @@ impl PendingChange {
 impl ChangedFile {
     fn of(context: &ExecutionContext) -> Option<ChangedFile> {
         let resolved = context.text_of(RESOLVED)?;
-        let source = context.text_of("file")?;
-        let mut target = context.text_of("target")?;
+        let source = context.text_of("file").unwrap_or_default();
+        let mut target = context.text_of("target").unwrap_or_else(|| resolved.clone());
         let name = source.rsplit('/').next().unwrap_or_default();
         if (target.ends_with('/') || target == "~") && !["", ".", ".."].contains(&name) {
             target = format!("{target}/{name}");
@@ -117,7 +119,8 @@ impl ChangedFile {
             resolved,
             target: plain(Path::new(&target)),
             entries,
-            is_folder: cell(context, "_own", "kind").as_deref() == Some("folder"),
+            is_folder: cell(context, "_own", "kind").as_deref() == Some("folder")
+                || context.text_of("kind").as_deref() == Some("removal"),
             backup: None,
         })
     }
@@ -135,6 +138,14 @@ impl ChangedFile {
 
     /// `None` if the step has not said where its backup is.
     pub fn restore_by_hand(&self) -> Option<String> {
+        if let Some(words) = self.backup.as_ref()?.strip_prefix(RESTORE) {
+            let decode = |word: &str| word.replace("%20", " ").replace("%0A", "\n").replace("%25", "%");
+            let words: Vec<String> = words
+                .split(' ')
+                .map(|word| quote(&decode(word)).into_owned())
+                .collect();
+            return Some(words.join(" "));
+        }
         let kept = self.backup.as_ref()?.strip_prefix(BACKUP)?.strip_suffix('\n')?;
         let target = quote(&self.resolved);
         Some(match kept {

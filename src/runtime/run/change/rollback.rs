@@ -239,7 +239,7 @@ impl HostChange<'_, '_> {
 }
 
 /// These steps and those in them, without the cleanups.
-fn work_in(steps: &[Step]) -> Vec<&Step> {
+pub(super) fn work_in(steps: &[Step]) -> Vec<&Step> {
     let mut found = Vec::new();
     for step in steps {
         if !matches!(step.kind, StepKind::Undo(..) | StepKind::Finally(_)) {

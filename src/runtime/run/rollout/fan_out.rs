@@ -353,7 +353,7 @@ impl Executor<'_> {
             true => self.environment.jump_hosts.borrow().clone(),
             false => NodeSet::default(),
         };
-        let first = self.first_hosts(context, on, nodes);
+        let first = Box::pin(self.first_hosts(context, on, nodes)).await?;
         let unchanged = Box::pin(find_unchanged(self, context, on, nodes)).await;
         let unchanged = unchanged.difference(&first.iter().cloned().collect());
         if !unchanged.is_empty() {
@@ -414,10 +414,15 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// The hosts that are out and go before the others, one at a time. A resume keeps those of its journal.
-    fn first_hosts(&self, context: &ExecutionContext, on: &OnStep, nodes: &NodeSet) -> Vec<NodeName> {
+    /// The hosts that are out or broken, and go before the others, one at a time. A resume keeps those of its journal.
+    async fn first_hosts(
+        &self,
+        context: &ExecutionContext,
+        on: &OnStep,
+        nodes: &NodeSet,
+    ) -> Result<Vec<NodeName>, Interrupt> {
         if context.node().is_some() || !on.body.iter().any(Step::acts) {
-            return Vec::new();
+            return Ok(Vec::new());
         }
         let place = context.further(GOES_FIRST).place();
         if let Some(past) = self
@@ -427,22 +432,28 @@ impl Executor<'_> {
         {
             let noted = past.aftermath.first_hosts.iter();
             let noted = noted.filter(|(path, node)| *path == place.path && nodes.contains(node));
-            return noted.map(|(_, node)| node.clone()).collect();
+            return Ok(noted.map(|(_, node)| node.clone()).collect());
         }
-        let first = self.left_hosts().first_of(nodes);
-        if first.len() == nodes.len() {
-            return Vec::new();
+        let out = self.left_hosts().first_of(nodes);
+        let mut there = context.catching();
+        there.path = context.path.comparing();
+        let broken = self.left_hosts().find_broken(&there, nodes).await?;
+        let first = out.union(&broken);
+        // Broken hosts may have no leader to order them by.
+        if first.len() == nodes.len() && broken.is_empty() {
+            return Ok(Vec::new());
         }
         for node in &first {
+            let state = if out.contains(node) { "out" } else { "broken" };
             self.record(EventKind::Note {
                 place: StepPlace {
                     node: Some(node.clone()),
                     ..place.clone()
                 },
-                text: format!("{node} is out, so it goes first"),
+                text: format!("{node} is {state}, so it goes first"),
             });
         }
-        first.iter().cloned().collect()
+        Ok(first.iter().cloned().collect())
     }
 
     /// The nodes to take next: not those that ought to be last while others are left.

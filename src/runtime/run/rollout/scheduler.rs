@@ -148,16 +148,8 @@ impl Executor<'_> {
         self.watch()
             .before_next_host(&there, Leaving::Services(&roles))
             .await?;
-        if self.left_hosts().is_rollback() {
-            for role in roles
-                .iter()
-                .filter(|role| self.plan.program.has_specific_budget(&role.service))
-            {
-                let counted = self.gate().count_members(&there, role).await?;
-                let broken = queue.waiting.iter().filter(|node| counted.is_surely_down(node));
-                queue.resumed.insert_all(&broken.cloned().collect());
-            }
-        }
+        let broken = self.left_hosts().find_broken(&there, &queue.waiting).await?;
+        queue.resumed.insert_all(&broken);
         let left = queue.waiting.union(&queue.busy);
         let last = self
             .deferred_nodes(&there, &mut NodeOrder::new(on, skipped), &left, &done)
