@@ -7,11 +7,12 @@ use futures_util::{StreamExt, stream};
 
 use super::ConnectionOptions;
 use super::colleagues::TAKE_OUT_TITLES;
+use super::record_summary::RecordSummary;
 use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::GENERATED;
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Account, Entry, EventKind, StepPlace, WrittenSpan};
-use crate::library::{RECORD_PROGRAM, RecordSummary};
+use crate::library::RECORD_PROGRAM;
 use crate::lock::{FORGOTTEN, Notice, NoticeBoard};
 use crate::project::Project;
 use crate::shell::{NamedOrder, outlasts_rollback};
@@ -80,8 +81,8 @@ impl Project {
                 later_runs: notices
                     .after(run, began)
                     .into_iter()
+                    .filter(|notice| is_change(notice))
                     .cloned()
-                    .filter(is_change)
                     .collect(),
             };
             for (host, answer) in answers {

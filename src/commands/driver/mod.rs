@@ -20,6 +20,7 @@ mod marks;
 mod own_machine;
 mod preflight;
 pub(crate) mod real_run;
+mod record_summary;
 mod rehearsing;
 mod repaired;
 mod reverted;

@@ -87,7 +87,16 @@ pub(super) fn is_unknown_file(world: &World, host: usize, path: &str) -> bool {
         && world.read_file(host, path).is_none()
 }
 
-/// Whether a program that the simulator has asks about files, processes or space that only a real host has.
+/// Makes up a file that is to be fetched, if a real host may have it or an unknown program may have written it.
+pub(super) fn assume_file(world: &mut World, host: usize, path: &str) {
+    let is_missing = !world.is_directory(host, path) && world.read_file(host, path).is_none();
+    if is_unknown_file(world, host, path) || (is_missing && !world.passed_over.not_judged.is_empty()) {
+        world.hosts[host].files.insert(path.to_owned(), String::new());
+        world.passed_over.not_judged.insert(format!("test -e {path}"));
+    }
+}
+
+/// Whether a program that the simulator has asks about files, processes, logs or space that only a real host has.
 pub(super) fn is_beyond_model(world: &World, host: usize, words: &[String]) -> bool {
     let Some((program, arguments)) = words.split_first() else {
         return false;
@@ -95,7 +104,7 @@ pub(super) fn is_beyond_model(world: &World, host: usize, words: &[String]) -> b
     let is_path = |word: &&String| !word.starts_with('-') && word.contains(['/', '.']);
     match program.as_str() {
         "cat" | "test" | "[" | "mountpoint" | "ls" | "stat" | "grep" | "head" | "tail" | "cp" | "mv"
-        | "rm" => arguments
+        | "rm" | "umount" => arguments
             .iter()
             .filter(is_path)
             .any(|it| is_unknown_file(world, host, it)),
@@ -103,7 +112,7 @@ pub(super) fn is_beyond_model(world: &World, host: usize, words: &[String]) -> b
             let mut services = world.hosts.iter().flat_map(|host| host.services.keys());
             !services.any(|service| service.contains(name.as_str()))
         }),
-        "uname" => true,
+        "uname" | "journalctl" => true,
         _ => false,
     }
 }

@@ -113,7 +113,7 @@ mod tests {
                 Some("systemctl restart a b"),
             ),
             ("systemctl stop app", Some("systemctl restart app")),
-            ("nginx -t && nginx -s reload", Some("nginx -s reload")),
+            ("test -d /srv && nginx -s reload", Some("nginx -s reload")),
             ("service app reload", Some("service app reload")),
             ("docker restart web", Some("docker restart web")),
             ("docker compose restart web", None),

@@ -8,8 +8,10 @@ use regex_syntax::hir::{Class, Hir, HirKind, Look};
 const SPECIAL: &str = r"\.[()*+?{|^$";
 const ONLY_ASCII: &str = "only ASCII letters may stand in brackets";
 
+type IsMember = fn(&u8) -> bool;
+
 /// Larger classes come first.
-const NAMED_CLASSES: [(&str, fn(&u8) -> bool); 7] = [
+const NAMED_CLASSES: [(&str, IsMember); 7] = [
     ("[:alnum:]", u8::is_ascii_alphanumeric),
     ("[:alpha:]", u8::is_ascii_alphabetic),
     ("[:digit:]", u8::is_ascii_digit),

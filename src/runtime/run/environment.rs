@@ -9,7 +9,7 @@ use tokio::sync::Mutex;
 
 use super::absence::AbsenceStore;
 use super::callers::Callers;
-use super::change::HostRecord;
+use super::change::RecordedHost;
 use super::job::Author;
 use crate::inventory::{AbsenceCommand, NodeName, NodeSet};
 use crate::journal::Pausing;
@@ -43,7 +43,7 @@ pub struct RunEnvironment {
     pub author: OnceCell<Author>,
     /// For each module with a `way-back`, the hosts on which it has worked.
     pub labelled: RefCell<BTreeMap<String, NodeSet>>,
-    pub host_records: RefCell<BTreeMap<NodeName, HostRecord>>,
+    pub host_records: RefCell<BTreeMap<NodeName, RecordedHost>>,
     /// The options that another command needs for the same cluster, each after a blank.
     pub cluster_options: OnceCell<String>,
     /// The hosts that another run has left out, and that this one has not changed since it looked at them.

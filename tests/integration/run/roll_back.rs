@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use super::change::{INVENTORY, NAMESPACES};
-use crate::support::{PROGRAM, data, is_sampled, path_without_ports, require_user_namespaces};
+use crate::support::{PROGRAM, data, is_full, path_without_ports, require_user_namespaces};
 
 #[derive(Debug, Clone, Copy)]
 struct Change {
@@ -206,11 +206,10 @@ fn each_change_is_taken_back() {
     for (number, change) in CHANGES.into_iter().enumerate() {
         for event in EVENTS {
             let row = Row { change, event };
-            // Each change is tried plainly, and the last with each event.
+            // Each change is tried plainly, and the last with each event. A row takes several runs.
             let is_basic = event.name == "plain" || number == CHANGES.len() - 1;
             let name = format!("{row:?}");
-            let is_chosen = is_basic || (is_sampled(&name) && is_sampled(format!("again {name}")));
-            if row.is_possible() && is_chosen && name.contains(&wanted) {
+            if row.is_possible() && (is_basic || is_full()) && name.contains(&wanted) {
                 rows.push(row);
             }
         }

@@ -51,7 +51,7 @@ impl Rollback<'_> {
         for (host, kept) in self.kept.iter().filter(|(_, kept)| is_last(kept)) {
             for order in repeated_orders(kept) {
                 match orders.iter_mut().find(|(known, _)| *known == order) {
-                    Some((_, known)) => _ = known.insert(host.clone()),
+                    Some((_, known)) => known.insert(host.clone()),
                     // systemd must have read its files before any restart.
                     None if order.units.is_empty() => {
                         orders.insert(0, (order, NodeSet::from_iter([host.clone()])))

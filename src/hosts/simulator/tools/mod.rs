@@ -1,5 +1,6 @@
 //! The simulated programs of a node, by topic.
 
+mod backups;
 pub(super) mod copies;
 pub(super) mod edits;
 mod files;

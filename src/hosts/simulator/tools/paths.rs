@@ -1,7 +1,7 @@
 //! `set-line`, `link`, `make-folder` and `remove`. A simulated node is assumed to have the files that they need.
 
+use super::backups::{backup, free_slot};
 use super::copies::{compare, hash};
-use super::transfers::{backup, free_slot};
 use super::{files, trees};
 use crate::simulator::task::{Progress, print, quiet};
 use crate::simulator::world::World;

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use super::backups::{backup, free_slot};
 use super::copies::{compare, hash};
 use super::{paths, trees};
 use crate::inventory::matches_glob;
+use crate::simulator::assumed::assume_file;
 use crate::simulator::task::{Progress, Task, complain, print, quiet};
 use crate::simulator::world::World;
 use crate::transport::Outcome;
@@ -132,7 +134,15 @@ pub(in crate::simulator) fn run(world: &mut World, task: &Task) -> Progress {
             trees::take_back(&mut world.hosts[host], &backup(target, node, slot));
             quiet(0)
         }
-        ["find", path, how] => find(world, host, path, how == "pattern"),
+        ["find", path, how] => {
+            let is_pattern = how == "pattern" && path.contains(['*', '?', '[']);
+            if !is_pattern {
+                assume_file(world, host, path.trim_end_matches('/'));
+            } else if !path.contains('[') && matching(world, host, path).is_empty() {
+                assume_file(world, host, &path.replace(['*', '?'], "x"));
+            }
+            find(world, host, path, is_pattern)
+        }
         ["send", path] => print(trees::write_archive(&world.hosts[host].files_in(path))),
         _ => Progress::Unknown,
     }
@@ -156,19 +166,6 @@ fn state_of(world: &World, host: usize, target: &str, sum: &str) -> &'static str
     }
 }
 
-pub(super) fn backup(target: &str, node: &str, slot: &str) -> String {
-    let at = target.rfind('/').map_or(0, |at| at + 1);
-    format!("{}.{}.{node}.{slot}.old", &target[..at], &target[at..])
-}
-
-pub(super) fn free_slot(world: &World, host: usize, target: &str, node: &str) -> usize {
-    let is_free = |slot: &usize| {
-        let backup = backup(target, node, &slot.to_string());
-        world.read_file(host, &backup).is_none() && world.hosts[host].files_in(&backup).is_empty()
-    };
-    (0..usize::MAX).find(is_free).unwrap_or_default()
-}
-
 /// Lists what is to be fetched. A pattern matches the files that the simulated node has.
 fn find(world: &World, host: usize, path: &str, is_pattern: bool) -> Progress {
     let describe = |path: &str, name: &str| {
@@ -184,17 +181,22 @@ fn find(world: &World, host: usize, path: &str, is_pattern: bool) -> Progress {
         return print(describe(path, path.rsplit('/').next().unwrap_or(path)));
     };
     let fixed = path[..wild].rfind('/').map_or(0, |at| at + 1);
-    let node = &world.hosts[host];
-    let known: BTreeSet<&String> = node.files.keys().chain(&node.directories).collect();
-    // No wildcard matches a `/`.
-    let found = known.into_iter().filter(|it| {
-        let mut pairs = path.split('/').zip(it.split('/'));
-        path.matches('/').count() == it.matches('/').count()
-            && pairs.all(|(pattern, name)| matches_glob(pattern, name))
-    });
-    let found: Vec<String> = found.map(|it| describe(it, &it[fixed..])).collect();
+    let found = matching(world, host, path).into_iter();
+    let found: Vec<String> = found.map(|name| describe(name, &name[fixed..])).collect();
     match found.is_empty() {
         true => complain(1, format!("no file matches {path}")),
         false => print(found.join("//next ")),
     }
+}
+
+/// No wildcard matches a `/`.
+fn matching<'w>(world: &'w World, host: usize, pattern: &str) -> BTreeSet<&'w String> {
+    let node = &world.hosts[host];
+    let known = node.files.keys().chain(&node.directories);
+    let found = known.filter(|path| {
+        let mut pairs = pattern.split('/').zip(path.split('/'));
+        pattern.matches('/').count() == path.matches('/').count()
+            && pairs.all(|(pattern, name)| matches_glob(pattern, name))
+    });
+    found.collect()
 }

@@ -4,7 +4,6 @@ mod daemon;
 mod host;
 mod lock;
 mod observer;
-mod record;
 mod unit;
 
 pub use daemon::{RELAY_PROGRAM, may_leave_daemon};
@@ -15,7 +14,9 @@ pub use host::{
 pub use lock::{LIST_ABSENCES, LOCK_MARK, LOCK_PROGRAM, QUICK_CLAIM, absence_prefix, file_name, lock_file};
 pub(crate) use observer::observer_word;
 pub use observer::{OBSERVER_MARK, Observation, observe, searches_processes};
-pub use record::{RECORD_PROGRAM, RecordSummary};
 pub use unit::{
     SERVER_UNIT_PROGRAM, SURVEY_PROGRAM, UNIT_PROGRAM, UnitState, find_roughly_asked, write_start_test,
 };
+
+/// Reads and extends a host's record of a run.
+pub const RECORD_PROGRAM: &str = include_str!("shell/record.sh");

@@ -18,6 +18,7 @@ mod notes;
 mod pending;
 pub(super) mod pools;
 mod record;
+mod recorded_host;
 mod rollback;
 mod summary;
 mod survey;
@@ -35,7 +36,7 @@ use crate::journal::{RunFailureKind, RunHistory};
 use crate::plan::{OnStep, Step};
 use crate::value::Value;
 
-pub(super) use record::HostRecord;
+pub(super) use recorded_host::RecordedHost;
 pub(super) use survey::survey;
 
 /// The change of the host's block that `context` lies in.

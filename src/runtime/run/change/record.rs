@@ -3,10 +3,9 @@
 //!
 //! A line is sent before its step, so that a run which dies there has left it.
 
-use std::collections::BTreeSet;
-
 use super::HostChange;
 use super::pending::is_forgetting;
+use super::recorded_host::RecordedHost;
 use super::rollback::work_in;
 use crate::check::Origin;
 use crate::library::RECORD_PROGRAM;
@@ -16,17 +15,6 @@ use crate::run::execution_context::ExecutionContext;
 use crate::shell::{NamedOrder, OrderKind, outlasts_rollback, read_orders};
 use crate::transport::{Purpose, Request};
 use crate::value::{CommandLine, quote};
-
-/// What a run has done on one host.
-#[derive(Debug, Default)]
-pub struct HostRecord {
-    /// For each account that has changed a path, whether it is root. Root also answers for the user of `as postgres`.
-    accounts: BTreeSet<bool>,
-    /// If a path changes while these are stopped, a rollback must start them.
-    stopped: BTreeSet<NamedOrder>,
-    /// Whether the host has a change that was not restored.
-    pub has_commit: bool,
-}
 
 impl HostChange<'_, '_> {
     pub async fn record_ahead(&self, act: &Act) {
@@ -55,7 +43,7 @@ impl HostChange<'_, '_> {
         }
     }
 
-    fn with_record<T>(&self, work: impl FnOnce(&mut HostRecord) -> T) -> T {
+    fn with_record<T>(&self, work: impl FnOnce(&mut RecordedHost) -> T) -> T {
         let mut records = self.run.environment.host_records.borrow_mut();
         work(records.entry(self.node.clone()).or_default())
     }

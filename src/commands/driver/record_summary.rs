@@ -2,13 +2,11 @@
 
 use crate::shell::NamedOrder;
 
-pub const RECORD_PROGRAM: &str = include_str!("shell/record.sh");
-
 const ROOT: &str = "0";
 
 /// What one account can see of a run on a host.
 #[derive(Debug, Default)]
-pub struct RecordSummary {
+pub(crate) struct RecordSummary {
     pub is_root: bool,
     pub has_paths: bool,
     pub has_commands: bool,
