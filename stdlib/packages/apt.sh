@@ -4,7 +4,9 @@ apt_refresh() {
   paths=$(apt-config shell lists Dir::State::Lists/d preferences Dir::Etc::Preferences/f archives Dir::Cache::Archives/d) || fail "apt cannot read its configuration"
   eval "$paths"
   # apt reads this after the configuration of the host, which may have it print in another way.
-  printf "%s\n" "DPkg::Options { \"--force-confdef\"; \"--force-confold\"; };" "quiet 1;" "APT::Color 0;" \
+  # Nobody could answer a script that finds a terminal, and a name is no regular expression.
+  printf "%s\n" "DPkg::Use-Pty 0;" "APT::Cmd::Pattern-Only 1;" \
+    "DPkg::Options { \"--force-confdef\"; \"--force-confold\"; };" "quiet 1;" "APT::Color 0;" \
     "APT::Output-Version 0;" "APT::Get::Show-Versions 0;" "APT::Get::List-Columns 0;" >"$work/apt.conf" || exit 1
   if [ "$task" = look ]; then
     # apt fetches as the user _apt. The copy spares the mirror the lists that have not changed.

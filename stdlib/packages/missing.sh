@@ -6,9 +6,11 @@ list_missing() {
       rpm -q --quiet "$name" || rpm -q --quiet --whatprovides "$name" || echo "$name"
       continue
     fi
-    state=$(dpkg-query -W -f "<\${db:Status-Status}>" "$name" 2>/dev/null) || [ "$?" = 1 ] || fail "dpkg cannot read its database"
-    case $state in *"<installed>"*) continue ;; esac
-    planned=$(apt-get -s install "$name" 2>/dev/null) || planned="Inst "
-    case $planned in *"Inst "* | *"Conf "*) echo "$name" ;; esac
+    state=$(dpkg-query -W -f "<\${db:Status-Status}>=\${Version}=" "${name%%=*}" 2>/dev/null) || [ "$?" = 1 ] ||
+      fail "dpkg cannot read its database"
+    case $name in *=*) version=${name#*=}= ;; *) version="" ;; esac
+    case $state in *"<installed>=$version"*) continue ;; esac
+    provided=$(dpkg-query -W -f "\${db:Status-Status} \${Provides},\n") || fail "dpkg cannot read its database"
+    echo "$provided" | sed -n "s/^installed //p" | tr -s ", " "\n" | grep -qxF -e "$name" || echo "$name"
   done
 }
