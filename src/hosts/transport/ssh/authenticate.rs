@@ -19,7 +19,7 @@ use super::configuration::Configuration;
 use super::coverage::Covered;
 use super::failure::Failure;
 use super::host_key::{Watcher, describe_key};
-use super::identity::{KeyFile, KeyFiles};
+use super::identity::{KeyFile, KeyFiles, can_sign};
 use crate::value::write_duration;
 
 /// The user's agent. It may wait for a smart card or for its owner, and that is no fault of the host.
@@ -64,6 +64,7 @@ pub(super) async fn authenticate(
         user: configuration.user().to_owned(),
         handle,
         agent: None,
+        has_unknown_keys: false,
         tried: Vec::new(),
         left: MethodSet::empty(),
     };
@@ -101,6 +102,8 @@ struct Attempt<'a> {
     user: String,
     handle: &'a mut Handle<Watcher>,
     agent: Option<Agent<'a>>,
+    /// Whether the agent may hold a key of a type that only `ssh` knows.
+    has_unknown_keys: bool,
     /// What was refused, for people.
     tried: Vec<String>,
     /// What the host would still take.
@@ -149,6 +152,9 @@ impl<'a> Attempt<'a> {
                 "the key {} needs a passphrase or a device",
                 path.display()
             )),
+            None if self.has_unknown_keys => {
+                Failure::LeftToClient("the agent has a key of a type that quorate does not know".to_owned())
+            }
             None => self.give_up(configuration, covered),
         })
     }
@@ -164,13 +170,16 @@ impl<'a> Attempt<'a> {
                 // An agent that knows no such binding has no keys that need one.
                 let _ = agent.bind_session(binding, false).await;
             }
-            let offered = agent.request_identities().await?;
+            let offered = agent.request_identities().await;
             Ok::<_, russh::keys::Error>((agent, offered))
         };
         match asked.await {
             Ok((client, offered)) => {
                 self.agent = Some(Agent { client, requests });
-                offered
+                // One such key may make the whole list unreadable.
+                let is_known = |identity: &AgentIdentity| can_sign(&key_of(identity).algorithm());
+                self.has_unknown_keys = !offered.as_ref().is_ok_and(|keys| keys.iter().all(is_known));
+                offered.unwrap_or_default()
             }
             Err(error) => {
                 self.tried.push(format!(

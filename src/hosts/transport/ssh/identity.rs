@@ -16,7 +16,7 @@ pub(super) enum KeyFile {
     /// The file has no private key. The agent may have the one for this public key.
     Public(Option<PublicKey>),
     Ready(Arc<PrivateKey>),
-    /// Only `ssh` can use it: it has a passphrase, is on a FIDO device, or has another format.
+    /// Only `ssh` can use it: it has a passphrase, is on a FIDO device, or has another format or type.
     ForClient(Option<PublicKey>),
 }
 
@@ -43,6 +43,13 @@ impl KeyFiles {
     }
 }
 
+pub(super) fn can_sign(algorithm: &Algorithm) -> bool {
+    matches!(
+        algorithm,
+        Algorithm::Ed25519 | Algorithm::Ecdsa { .. } | Algorithm::Rsa { .. }
+    )
+}
+
 fn load_key(path: &Path) -> KeyFile {
     let beside =
         || PublicKey::from_openssh(&fs::read_to_string(format!("{}.pub", path.display())).ok()?).ok();
@@ -54,9 +61,8 @@ fn load_key(path: &Path) -> KeyFile {
     if let Ok(key) = PublicKey::from_openssh(&text) {
         return KeyFile::Public(Some(key));
     }
-    let on_device = [Algorithm::SkEd25519, Algorithm::SkEcdsaSha2NistP256];
     match decode_secret_key(&text, None) {
-        Ok(key) if !on_device.contains(&key.algorithm()) => KeyFile::Ready(Arc::new(key)),
+        Ok(key) if can_sign(&key.algorithm()) => KeyFile::Ready(Arc::new(key)),
         // The public half stands open in a key file of OpenSSH.
         _ => {
             let inside = PrivateKey::from_openssh(&text).map(|key| key.public_key().clone());
