@@ -18,9 +18,17 @@ const MOST_PORTS: usize = 3;
 /// curl's status for an HTTP error.
 const HTTP_ERROR: i32 = 22;
 
-/// The first check that passes on all of these hosts.
+/// Web servers that may balance, with their configuration in `/etc/UNIT`.
+const PROXIES: [&str; 6] = ["nginx", "openresty", "apache2", "httpd", "caddy", "haproxy"];
+/// A directive that names a backend. A `proxy_pass` without a dot or a port only names a group of them.
+const BACKEND: &str =
+    r"(^|[{;])\s*(server\s+[^{ ]|BalancerMember|reverse_proxy|(proxy_pass|ProxyPass)\s.*://[^/;]*[.:])";
+const ON_SAME_HOST: &str = r"localhost|127\.|::1\]|unix[:/]";
+
+/// The first check that passes on all of these hosts. A balancer gets none: it would count as down with its backends.
 pub(super) async fn find_health_check(
     inspector: &Inspector<'_>,
+    unit: &str,
     nodes: &NodeSet,
     ports: &BTreeSet<u16>,
 ) -> Option<String> {
@@ -31,6 +39,12 @@ pub(super) async fn find_health_check(
         Reply::Ran { status, .. } => Some(status),
         Reply::Silent(_) => None,
     };
+    if PROXIES.contains(&unit) {
+        let forwards = format!("grep -RhsE '{BACKEND}' /etc/{unit} | grep -qvE '{ON_SAME_HOST}'");
+        if status(nodes.first()?, &forwards).await == Some(0) {
+            return None;
+        }
+    }
     for port in ports.iter().take(MOST_PORTS) {
         for path in PATHS {
             let command =

@@ -260,7 +260,7 @@ impl Discovery {
                 let hosts = found.iter().filter(|(node, _)| nodes.contains(node));
                 let ports = hosts.map(|(_, it)| it.state.tcp_ports_of(unit));
                 let shared = ports.reduce(|one, other| &one & &other).unwrap_or_default();
-                health_check::find_health_check(inspector, nodes, &shared).await
+                health_check::find_health_check(inspector, unit, nodes, &shared).await
             };
             let mut checks = BTreeMap::new();
             for (unit, nodes) in &self.applications {
@@ -350,6 +350,9 @@ impl Discovery {
             // An address that no configuration mentions may float between the hosts.
             let is_needed = |address: &&str| {
                 let mut systems = self.systems.values().filter(|system| system.nodes.contains(node));
+                if host.all("further-address").any(|further| further == *address) {
+                    return systems.any(|system| system.members.contains(*address));
+                }
                 systems.any(|system| system.members.is_empty() || system.members.contains(*address))
                     || self
                         .systems

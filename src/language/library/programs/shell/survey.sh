@@ -1,6 +1,8 @@
 # What `quorate init` asks every host, as lines KEY=VALUE. The modules know what these names mean.
 for name in $(uname -n) $(hostname -f 2>/dev/null); do echo "name=$name"; done
 for address in $(hostname -I 2>/dev/null); do echo "address=$address"; done
+# An interface's further addresses may float between hosts.
+ip -o -4 address show 2>/dev/null | awk 'seen[$2]++ { sub("/.*", "", $4); print "further-address=" $4 }'
 if [ -d /run/systemd/system ]; then
     units=$(systemctl list-units --type=service --plain --no-legend --full) &&
         echo "$units" | awk 'NF { print "unit=" $1 }' || failed=yes
