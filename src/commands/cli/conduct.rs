@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use super::arguments::{Color, Format, LockFlags, ReportFlags, SshFlags, WindowFlags};
+use super::arguments::{Color, LockFlags, ReportFlags, ReportFormat, SshFlags, WindowFlags};
 use super::exit::{Exit, Stop};
 use super::streams::{Output, Timestamped, error_style, is_coloured, is_live, say};
 use crate::diagnostic::Style;
@@ -21,8 +21,8 @@ use crate::plan::Plan;
 use crate::project::{Project, ProjectError};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{
-    Detail, Direction, ErrorsOnly, JsonRecorder, Ledger, LiveReport, LiveView, ReportStyle, RunName,
-    TransferReport, ledger_of,
+    CsvRecorder, Detail, Direction, ErrorsOnly, JsonRecorder, Ledger, LiveReport, LiveView, ReportStyle,
+    RunName, TransferReport, ledger_of,
 };
 use crate::run::RunEnvironment;
 use crate::run::{Ending, RunOptions};
@@ -55,7 +55,7 @@ pub(super) struct Ready {
 #[derive(Clone)]
 pub(super) struct ReportOptions {
     /// How events are told.
-    pub format: Format,
+    pub format: ReportFormat,
     /// Say more.
     pub verbose: bool,
     /// Say less.
@@ -84,7 +84,7 @@ impl ReportOptions {
     /// What the flags say.
     pub fn of(report: &ReportFlags, ssh: &SshFlags, lock: &LockFlags) -> ReportOptions {
         ReportOptions {
-            format: report.output.format,
+            format: report.format,
             verbose: report.verbose,
             quiet: report.quiet,
             diff: report.diff,
@@ -148,7 +148,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
         is_resumed,
         again,
     } = ready;
-    let is_human = report_options.format == Format::Human;
+    let is_human = report_options.format == ReportFormat::Human;
     if is_human && !report_options.quiet && plan.acting().is_some() && !plan.names_guarded_service() {
         say(&format!("{}\n", plan.describe_guarded()));
     }
@@ -244,7 +244,7 @@ pub(super) fn carry_out(report_options: &ReportOptions, color: Color, ready: Rea
             can_resume.then_some(&again),
             without,
             environment.has_committed_paths().then(cluster_options),
-            is_human,
+            report_options.format != ReportFormat::Json,
             report_options.quiet,
             ended.as_ref().ok().map(|it| it.exit_code),
         )
@@ -405,16 +405,16 @@ fn open_report<'p>(
 ) -> Box<dyn Recorder + 'p> {
     let sources = project.sources();
     match (report_options.format, report_options.subject) {
-        (Format::Human, Subject::Files(direction)) => Box::new(TransferReport::new(
+        (ReportFormat::Human, Subject::Files(direction)) => Box::new(TransferReport::new(
             output,
             direction,
             report_options.style(color),
             view,
         )),
-        (Format::Human, Subject::StepsBesideOutput) => Box::new(ErrorsOnly(
+        (ReportFormat::Human, Subject::StepsBesideOutput) => Box::new(ErrorsOnly(
             LiveReport::new(output, sources, report_options.style(color), view).at_run(),
         )),
-        (Format::Human, _) => {
+        (ReportFormat::Human, _) => {
             let output: Box<dyn Write> = match report_options.window.timestamps {
                 true => Box::new(Timestamped::new(output)),
                 false => Box::new(output),
@@ -422,6 +422,14 @@ fn open_report<'p>(
             let report = LiveReport::new(output, sources, report_options.style(color), view);
             Box::new(report.at_run().by_phases().following(long_output))
         }
-        (Format::Json, _) => Box::new(JsonRecorder::new(output, sources, name)),
+        (ReportFormat::Csv, _) => {
+            let style = ReportStyle {
+                detail: Detail::Quiet,
+                ..report_options.style(color)
+            };
+            let others = LiveReport::new(Output::new(io::stderr(), "the report"), sources, style, None);
+            Box::new(CsvRecorder::new(output, others.at_run()))
+        }
+        (ReportFormat::Json, _) => Box::new(JsonRecorder::new(output, sources, name)),
     }
 }

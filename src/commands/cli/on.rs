@@ -221,7 +221,7 @@ fn act(
 
 fn report_options(flags: &OnFlags, pipes: &Pipes) -> ReportOptions {
     let report = ReportFlags {
-        output: flags.format.clone(),
+        format: flags.format.format.into(),
         ..ReportFlags::default()
     };
     ReportOptions {
@@ -305,7 +305,8 @@ fn write_runbook(flags: &OnFlags, nodes: &NodeSet, remaining: &NodeSet, has_inpu
 }
 
 fn write_local_command(flags: &OnFlags) -> String {
-    let text = crate::library::write_with_host(&flags.command.join(" "), HOST_MARK);
+    let marks = regex::Regex::new(&regex::escape(HOST_MARK)).expect("it is escaped");
+    let text = crate::library::write_with_host(&flags.command.join(" "), &marks);
     format!("export {PARENT_CLUSTER}=$cluster && {text}")
 }
 

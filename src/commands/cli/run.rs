@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::arguments::{Color, Format, ReportFlags, RunFlags};
+use super::arguments::{Color, ReportFlags, ReportFormat, RunFlags};
 use super::conduct::{Ready, ReportOptions, carry_out};
 use super::exit::{Exit, Stop};
 use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
@@ -48,7 +48,7 @@ pub(super) fn run_prepared(
 
 /// Whether a failed step waits for a person. A program that reads the JSON would not expect that.
 pub(super) fn asks_on_failure(yes: bool, report: &ReportFlags) -> bool {
-    !yes && report.output.format == Format::Human && is_attended()
+    !yes && report.format == ReportFormat::Human && is_attended()
 }
 
 /// Plans a runbook that was opened, and begins its journal.

@@ -4,7 +4,7 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::arguments::{Color, Format, LockFlags, SshFlags, WatchFlags};
+use super::arguments::{Color, LockFlags, ReportFormat, SshFlags, WatchFlags};
 use super::conduct::ReportOptions;
 use super::exit::{Exit, Stop};
 use super::show::find_run;
@@ -86,7 +86,7 @@ impl Watch<'_> {
         };
         let opening = Opening::clone(opening);
         let sources = read_texts(self.entries);
-        let is_human = self.flags.report.output.format == Format::Human;
+        let is_human = self.flags.report.format == ReportFormat::Human;
         // A session has no end to count up to.
         let view = (is_human && !opening.is_session && is_live())
             .then(|| Rc::new(LiveView::new(error_style(self.color) == Style::Coloured)));
@@ -170,7 +170,10 @@ impl Watch<'_> {
     ) -> Box<dyn Recorder + 's> {
         let flags = &self.flags.report;
         let output = Output::new(io::stdout(), "the report");
-        if flags.output.format == Format::Json {
+        if flags.format == ReportFormat::Csv {
+            return Box::new(crate::report::CsvRecorder::new(output, Vec::new()));
+        }
+        if flags.format == ReportFormat::Json {
             let name = RunName {
                 run: opening.run.clone(),
                 time: opening.when.clone(),

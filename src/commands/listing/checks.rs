@@ -236,13 +236,9 @@ impl Walker<'_> {
         vec![Item::new(step.id, Content::Check(self.variables.mention(&text))).with_probes(probes)]
     }
 
-    /// A service without guards has its budget as the only check.
     pub fn check_budget(&mut self, scope: &Scope, target: &ServiceTarget) -> Option<Item> {
         let service = &target.service;
-        let budget = service
-            .budget
-            .as_ref()
-            .filter(|_| service.before_stop.is_empty() && !scope.in_outage)?;
+        let budget = service.budget.as_ref()?;
         let text = format!(
             "check: {} can spare {}; it may lose {}",
             service.name,

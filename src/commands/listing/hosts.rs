@@ -7,7 +7,7 @@ use super::walk::Walker;
 use crate::diagnostic::Spanned;
 use crate::inventory::NodeSet;
 use crate::messages;
-use crate::plan::resolve::{Part, Resolved, Scope};
+use crate::plan::resolve::{Admission, Part, Resolved, Scope};
 use crate::plan::{LimitRule, OnStep};
 use crate::syntax::{ArithmeticOperator, Expression, Mode, NodeExpression, OnOption, find_all};
 use crate::value::Type;
@@ -50,7 +50,8 @@ impl<'p> Walker<'p> {
                 continue;
             };
             let Some(host) = inner.node() else { continue };
-            let mut items = self.host_body(on, inner, body, !is_single && !on.any);
+            let admission = self.words.resolver.admission(scope, inner, body);
+            let mut items = self.host_body(on, inner, &admission, body, !is_single && !on.any);
             let mut deferred = self.variables.settle(std::mem::take(&mut self.deferred));
             // With a variable for the host's name in it, a secret would no longer be found.
             for item in items.iter_mut().chain(&mut deferred) {
@@ -79,14 +80,26 @@ impl<'p> Walker<'p> {
     }
 
     /// The lines of one host. Those of the next must not depend on them.
-    fn host_body(&mut self, on: &OnStep, scope: &Scope, body: &[Resolved<'p>], has_peers: bool) -> Vec<Item> {
+    fn host_body(
+        &mut self,
+        on: &OnStep,
+        scope: &Scope,
+        admission: &Admission<'p>,
+        body: &[Resolved<'p>],
+        has_peers: bool,
+    ) -> Vec<Item> {
         let checked = std::mem::take(&mut self.checked);
         let is_watched = has_peers && !scope.in_outage && !on.watched_commands(self.plan).is_empty();
         let drain = if is_watched { self.plan.drain() } else { &[] };
         let mut leaving = self.words.resolver.resolve(scope.clone(), drain);
         let returning = leaving.split_off(drain.len().min(leaving.len()));
         let title = "if this block has restarted something on an earlier host";
-        let mut items = self.titled(title, &leaving);
+        let budgets = admission.budgets.iter();
+        let mut items: Vec<Item> = budgets
+            .filter_map(|target| self.check_budget(scope, target))
+            .collect();
+        items.extend(self.steps(&admission.guards));
+        items.extend(self.titled(title, &leaving));
         items.extend(self.steps(body));
         items.extend(self.titled(title, &returning));
         self.checked = checked;

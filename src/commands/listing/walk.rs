@@ -194,7 +194,10 @@ impl<'p> Walker<'p> {
                         ));
                     }
                 }
-                (Part::TakeDown(target), _) => items.extend(self.check_budget(scope, target)),
+                // A service without guards has its budget as the only check.
+                (Part::TakeDown(target), _) if target.service.before_stop.is_empty() && !scope.in_outage => {
+                    items.extend(self.check_budget(scope, target));
+                }
                 (Part::MeasuredServices, StepKind::Service(call)) => {
                     items.extend(self.measured_services(resolved, call.action.node, &call.arguments));
                 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::ProjectError;
 use super::implied_verbs::is_wanted;
+use super::left_stopped::with_unit_if_left_stopped;
 use super::read::{in_any_case, read_text};
 use super::standard::StandardModule;
 use crate::check::conventions::IMPLIED_BY;
@@ -122,7 +123,8 @@ pub(crate) fn load_script(
     let name = declared.clone().or_else(|| declared_runbook(&script));
     for implied in implied.iter().filter(|_| !is_standard) {
         if let Implied::Declared(service) = implied {
-            loader.use_declared(service, name.as_deref());
+            let service = with_unit_if_left_stopped(service, &script.statements);
+            loader.use_declared(&service, name.as_deref());
         }
     }
     for (module, verbs) in IMPLIED_BY {

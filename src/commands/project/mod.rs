@@ -8,6 +8,7 @@ mod error;
 mod facade;
 mod given;
 mod implied_verbs;
+mod left_stopped;
 mod limit;
 pub(crate) mod load;
 mod one_run;

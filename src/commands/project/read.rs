@@ -94,7 +94,7 @@ pub(crate) fn find_shipped(path: &Path) -> Option<&'static Shipped> {
 
 /// The file that is meant by `path`, which may leave its ending out.
 pub(crate) fn find_runbook(path: &Path) -> PathBuf {
-    let whole = (!path.exists() && path.as_os_str() != "-")
+    let whole = ((!path.exists() || path.is_dir()) && path.as_os_str() != "-")
         .then(|| in_any_case(path.with_added_extension("runbook")));
     whole
         .filter(|whole| whole.is_file())

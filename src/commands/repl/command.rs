@@ -71,6 +71,7 @@ impl Conversation {
             "confirm" => self.set_confirm(rest),
             "poll" => self.set_poll(rest),
             "run" => self.run_runbook(rest),
+            "take-out" | "put-back" => self.move_host(word, rest),
             "shell" => self.open_shell(rest),
             "!" => self.run_here(rest),
             "load" => self.load(rest),

@@ -46,6 +46,12 @@ pub(super) const COMMANDS: &[(&str, &str, &str)] = &[
         "FILE NAME=VALUE",
         "runs a runbook with its own journal; `run` without the colon also works",
     ),
+    (
+        "take-out",
+        "HOST",
+        "takes a host out for a repair; it also works without the colon",
+    ),
+    ("put-back", "HOST", "puts it back"),
     ("shell", "NODE", "opens a shell on a node"),
     ("load", "FILE", "loads the verbs, guards and facts of a file"),
     ("edit", "", "opens $EDITOR for a multi-line statement"),

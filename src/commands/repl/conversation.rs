@@ -351,6 +351,7 @@ impl Conversation {
         let mut letters = text.chars();
         let first = letters.next();
         let rest = letters.as_str().trim();
+        let word = text.split_whitespace().next().unwrap_or_default();
         match (first, runbook_of(text)) {
             (Some(':'), _) => self.command(rest),
             (Some('?'), _) => self.command(&format!("help {rest}")),
@@ -358,7 +359,9 @@ impl Conversation {
             (_, Some(runbook)) => self.command(&format!("run {runbook}")),
             // What people type who have not heard of the colon.
             _ if ["help", "exit", "quit", "status"].contains(&text) => self.command(text),
-            _ if text.starts_with("help ") && !self.session.vocabulary().verbs().contains(&"help") => {
+            _ if ["help", "take-out", "put-back"].contains(&word)
+                && !self.session.vocabulary().verbs().contains(&word) =>
+            {
                 self.command(text);
             }
             _ if ["yes", "no", "y", "n"].contains(&text)

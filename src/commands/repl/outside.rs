@@ -101,11 +101,38 @@ impl Conversation {
         Ok(())
     }
 
+    /// `take-out HOST` or `put-back HOST`, as on the command line.
+    pub fn move_host(&mut self, subcommand: &str, text: &str) -> Result<(), String> {
+        self.refuse_values(text)?;
+        let words = split_words(text)?;
+        if words.is_empty() {
+            return Err(format!("write `{subcommand} HOST`"));
+        }
+        self.note(&format!("{subcommand} {text}"));
+        self.start_quorate(subcommand, &words)?;
+        if self.is_quick() {
+            let _ = self.look();
+        }
+        Ok(())
+    }
+
     /// Runs a runbook in a process of its own; its exit code, unless a signal ended it.
     fn run_apart(&mut self, file: &str, words: &[String]) -> Result<Option<i32>, String> {
+        let mut arguments = vec![file.to_owned()];
+        arguments.extend(as_flags(words).into_iter().map(str::to_owned));
+        if let Some(limit) = self.options().limit {
+            let excluded = self.dropped.union(&self.excluded).difference(&limit);
+            let excluded: String = excluded.iter().flat_map(|node| ["!", node.as_str()]).collect();
+            arguments.extend(["--limit".to_owned(), format!("{limit}{excluded}")]);
+        }
+        self.start_quorate("run", &arguments)
+    }
+
+    /// Runs a subcommand on the session's cluster, with the overrides that are set.
+    fn start_quorate(&mut self, subcommand: &str, arguments: &[String]) -> Result<Option<i32>, String> {
         let failed = |error| format!("cannot start quorate: {error}");
         let mut command = Command::new(std::env::current_exe().map_err(failed)?);
-        command.args(["run", file]).args(&self.manner.again);
+        command.arg(subcommand).args(arguments).args(&self.manner.again);
         command.args(
             self.session
                 .inventory()
@@ -113,12 +140,6 @@ impl Conversation {
                 .has_become_flag
                 .then_some("--become"),
         );
-        command.args(as_flags(words));
-        if let Some(limit) = self.options().limit {
-            let excluded = self.dropped.union(&self.excluded).difference(&limit);
-            let excluded: String = excluded.iter().flat_map(|node| ["!", node.as_str()]).collect();
-            command.arg("--limit").arg(format!("{limit}{excluded}"));
-        }
         for one in std::mem::take(&mut self.overrides) {
             let node = one.node.map_or_else(String::new, |node| format!("@{node}"));
             command
@@ -126,7 +147,7 @@ impl Conversation {
                 .arg(format!("{}{node}={}", one.name, one.why));
         }
         if !self.session.is_real() {
-            say!("the runbook runs on a fresh copy of the simulated cluster");
+            say!("this runs on a fresh copy of the simulated cluster");
         }
         Ok(command.status().map_err(failed)?.code())
     }

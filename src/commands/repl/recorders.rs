@@ -1,7 +1,7 @@
 //! What the prompt collects from the events of a statement, and which of them it keeps off the screen.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -76,6 +76,8 @@ pub(super) struct WithHeld<R> {
     /// The guards as the runbook writes them, with `$node` for the current node.
     pub held: BTreeMap<String, NodeSet>,
     pub acted_on: NodeSet,
+    /// What these do on a balancer does not make it a node of the statement.
+    pub take_out_steps: BTreeSet<StepId>,
     pub acts: bool,
     /// The `note` steps. After a change that was held back, a note would report what has not happened.
     pub notes: Vec<StepId>,
@@ -120,10 +122,11 @@ impl<R: Recorder> Recorder for WithHeld<R> {
                 .push(format!("{node}: {what} would be skipped: {why}")),
             EventKind::HeldBack { place, .. } => {
                 self.acts = true;
-                place
-                    .node
-                    .iter()
-                    .for_each(|node| self.acted_on.insert(node.clone()));
+                if let Some(node) = &place.node
+                    && !self.take_out_steps.contains(&place.step)
+                {
+                    self.acted_on.insert(node.clone());
+                }
             }
             _ => {}
         }

@@ -18,7 +18,9 @@ use crate::journal::{
     Event, EventKind, OverriddenFinding, RunFailure, RunFailureKind, StepPlace, WithOverridden,
 };
 use crate::plan::{Plan, Step, StepId, StepKind};
-use crate::preview::{PreviewContext, preview_plan, write_preview_on_screen};
+use crate::preview::{
+    Brief, PreviewContext, PreviewItem, abridge_plan, preview_plan, write_preview_on_screen,
+};
 use crate::project::{check_overrides, drop_overridden};
 use crate::rehearsal::describe_passed_over;
 use crate::report::{Detail, LiveReport, LiveView, ReportStyle, neutralise_text};
@@ -120,18 +122,53 @@ impl Conversation {
         }
     }
 
-    /// Shows what a line would do, and asks the guards that can be asked now; how that ended.
-    pub fn show_plan(&mut self, line: &CheckedLine, plan: &Plan) -> Ending {
+    fn preview_context(&self) -> PreviewContext {
         let session_state = self.session.session_state();
-        let context = PreviewContext {
+        PreviewContext {
             limit: self.options().limit,
             values: session_state.values(),
             groups: session_state.all_groups(),
-        };
-        say!("{}", self.paint.faint("plan:"));
-        for row in write_preview_on_screen(&preview_plan(plan, context), 2).lines() {
+        }
+    }
+
+    fn show_items(&self, title: &str, items: &[PreviewItem]) {
+        say!("{}", self.paint.faint(title));
+        for row in write_preview_on_screen(items, 2).lines() {
             say!("  {}", neutralise_text(row));
         }
+    }
+
+    fn show_whole_plan(&self, plan: &Plan) {
+        self.show_items("plan:", &preview_plan(plan, self.preview_context()));
+    }
+
+    /// Shows all that a line would do, and asks the guards that can be asked now; how that ended.
+    pub fn show_plan(&mut self, line: &CheckedLine, plan: &Plan) -> Ending {
+        self.show_whole_plan(plan);
+        self.ask_guards(line, plan, &Brief::default())
+    }
+
+    /// The same with the commands alone.
+    fn show_commands(&mut self, line: &CheckedLine, plan: &Plan) -> Ending {
+        let brief = abridge_plan(plan, self.preview_context());
+        let title = if self.confirms {
+            "commands (answer `plan` to see every step):"
+        } else {
+            "commands:"
+        };
+        self.show_items(title, &brief.commands);
+        if !brief.take_outs.is_empty() {
+            let modules: Vec<&str> = brief.take_outs.iter().map(String::as_str).collect();
+            say!(
+                "  taken out first, and put back afterwards: {}",
+                modules.join(", ")
+            );
+        }
+        self.ask_guards(line, plan, &brief)
+    }
+
+    /// Makes a dry run, and says in one line what guards the statement.
+    fn ask_guards(&mut self, line: &CheckedLine, plan: &Plan, brief: &Brief) -> Ending {
         let options = RunOptions {
             dry_run: true,
             ..self.options()
@@ -147,6 +184,7 @@ impl Conversation {
             },
             held: BTreeMap::new(),
             acted_on: NodeSet::default(),
+            take_out_steps: brief.take_out_steps.clone(),
             acts: false,
             left_out: NodeSet::default(),
             passed_over: Vec::new(),
@@ -174,13 +212,16 @@ impl Conversation {
                 self.paint
                     .good(&format!("guards that hold right now: {}", held.join("; ")))
             );
+        } else if ending.failure.is_none() && !brief.budgets.is_empty() {
+            let services: Vec<&str> = brief.budgets.iter().map(String::as_str).collect();
+            say!("  guarded by the budget of {}", services.join(", "));
         }
         ending
     }
 
     /// Whether the person wants what a line would do, now that they have seen it.
     fn is_wanted(&mut self, line: &CheckedLine, plan: &Plan) -> bool {
-        let ending = self.show_plan(line, plan);
+        let ending = self.show_commands(line, plan);
         if let Some(failure) = &ending.failure {
             self.tell(line, failure, "nothing was done");
             return false;
@@ -205,7 +246,8 @@ impl Conversation {
             match read_answer(QuestionKind::Confirm, "", &answer) {
                 Some(Answer::Yes) => return true,
                 Some(_) => break,
-                None => say!("type `yes` or `no`"),
+                None if answer.trim() == "plan" => self.show_whole_plan(plan),
+                None => say!("type `yes`, `no` or `plan`"),
             }
         }
         say!("nothing was done");

@@ -11,6 +11,7 @@
 //! | `quorate history` | `show/history` |
 //! | `quorate show` | `show/` |
 //! | the JSON lines of a run | `json`, `leaves` |
+//! | `--format csv` | `tables` |
 //! | `quorate doc` | `page` |
 
 mod answers;
@@ -29,6 +30,7 @@ mod run_error;
 mod screen;
 mod show;
 mod summary;
+mod tables;
 mod transfer;
 mod view;
 mod when;
@@ -50,6 +52,7 @@ pub(crate) use show::{
     describe_history, describe_other_revision, escape_markdown, ledger_of, write_fenced, write_history,
 };
 pub(crate) use summary::describe_ledger;
+pub(crate) use tables::CsvRecorder;
 pub(crate) use transfer::{Direction, TransferReport};
 pub(crate) use view::LiveView;
 

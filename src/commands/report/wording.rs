@@ -155,7 +155,9 @@ pub(super) fn with_reason(words: &str, reason: &str) -> String {
 pub(super) fn describe_remark(event: &EventKind, at_run: bool) -> Option<(&StepPlace, ReportLine)> {
     let (mut mark, mut output) = (Mark::Said, String::new());
     let (place, words, said) = match event {
-        EventKind::Shown { place, what, value } => {
+        EventKind::Shown {
+            place, what, value, ..
+        } => {
             output.clone_from(value);
             let label = match what.strip_prefix("$_") {
                 Some(name) if !name.is_empty() && !name.contains(' ') => format!("{name}:"),

@@ -66,7 +66,11 @@ fn cost_of(name: &str, words: &[String]) -> Duration {
             let changes = ["update", "install", "upgrade", "dist-upgrade"]
                 .iter()
                 .any(|word| has(word));
-            if changes { 60_000 } else { 3_000 }
+            if changes && !packages::is_preview(words) {
+                60_000
+            } else {
+                3_000
+            }
         }
         "pstorage" | "vstorage" if has("stat") || has("top") => 50,
         "pstorage" | "vstorage" => 300,

@@ -9,6 +9,7 @@ use super::inventory_types::{inventory_type, note_compared};
 use super::lints::numbers::{find_date, warn_of_order, warn_of_product};
 use super::lints::{Misreading, compares_constants, is_quoted_node};
 use super::listed_words::constant_text;
+use super::on_tables;
 use super::scope::Origin;
 use crate::diagnostic::{Span, Spanned};
 use crate::syntax::{
@@ -214,6 +215,9 @@ impl Checker<'_, '_> {
             &self.scope,
         ));
         let (fine, help) = match operator.node {
+            O::Is | O::IsNot if on_tables::have_other_nodes(&left.node, &right.node, &self.scope) => {
+                (false, Some(on_tables::HELP.to_owned()))
+            }
             O::Is | O::IsNot => (are_alike(&one, &two), None),
             O::Matches => (
                 (is_text(&one)

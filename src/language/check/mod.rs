@@ -43,6 +43,7 @@ mod names;
 mod nodes;
 mod number_origin;
 mod observed;
+mod on_tables;
 mod origin;
 mod pace;
 mod pattern;

@@ -17,6 +17,8 @@ pub(super) struct Binding {
     pub(super) words: Option<Arc<Vec<String>>>,
     /// Its text, where that is written in the script.
     pub(super) text: Option<String>,
+    /// Of the table of an `on`: its nodes, as they are written.
+    pub(super) table_nodes: Option<String>,
     /// Of a parameter: its default, where that is a text.
     pub(super) default: Option<String>,
     pub(super) provenance: Provenance,
@@ -38,6 +40,7 @@ impl Binding {
             words: None,
             text: None,
             default: None,
+            table_nodes: None,
             provenance: Provenance::Measured,
             may_be_empty: false,
             turn: None,
@@ -180,6 +183,12 @@ impl Scope {
     pub(super) fn know(&mut self, name: &str, text: Option<String>) {
         if let Some(binding) = self.get_mut(name) {
             binding.text = text;
+        }
+    }
+
+    pub(super) fn know_table(&mut self, name: &str, nodes: Option<String>) {
+        if let Some(binding) = self.get_mut(name) {
+            binding.table_nodes = nodes;
         }
     }
 

@@ -31,6 +31,10 @@ impl Checker<'_, '_> {
                 kind
             }
             Expression::Call { name, arguments } => self.fact_call(name, arguments, at),
+            Expression::List(items) if let Some(numbers) = crate::syntax::listed_numbers(items) => {
+                let is_whole = numbers.iter().all(|number| number.kind() == Type::Int);
+                Type::List(Box::new(if is_whole { Type::Int } else { Type::Number }))
+            }
             Expression::List(items) => self.list(items),
             Expression::Row(cells) => {
                 let mut columns = Vec::new();

@@ -167,6 +167,11 @@ impl Context<'_> {
                     .map(|it| self.evaluate_loosely(frame, it, &Type::Command));
                 Ok(Value::list(commands.collect::<Result<Vec<_>, _>>()?))
             }
+            // The declared type settles how each word is read.
+            (Expression::List(items), Type::List(_) | Type::Nodes) => {
+                let values = items.iter().map(|item| self.evaluate(frame, item));
+                Ok(Value::list(values.collect::<Result<Vec<_>, _>>()?))
+            }
             (Expression::Word(word), Type::Nodes | Type::Node)
                 if self
                     .groups

@@ -53,6 +53,9 @@ impl Context<'_> {
                 }
                 self.fact(frame, &name.node, values, name.span)?
             }
+            Expression::List(items) if let Some(numbers) = crate::syntax::listed_numbers(items) => {
+                Value::list(numbers)
+            }
             Expression::List(items) => {
                 let values: Result<Vec<Value>, Stop> =
                     items.iter().map(|item| self.evaluate(frame, item)).collect();

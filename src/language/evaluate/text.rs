@@ -131,10 +131,19 @@ impl Context<'_> {
     ///
     /// As [`Context::evaluate`].
     pub fn message(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<String, Stop> {
+        self.said(frame, written).map(|value| value.to_string())
+    }
+
+    /// The same before it is printed.
+    ///
+    /// # Errors
+    ///
+    /// As [`Context::evaluate`].
+    pub fn said(&self, frame: &Frame, written: &Spanned<Expression>) -> Result<Value, Stop> {
         match &written.node {
-            Expression::Text(template) => self.text(frame, template),
-            Expression::Group(inner) => self.message(frame, inner),
-            _ => self.evaluate(frame, written).map(|value| value.to_string()),
+            Expression::Text(template) => self.text(frame, template).map(Value::text),
+            Expression::Group(inner) => self.said(frame, inner),
+            _ => self.evaluate(frame, written),
         }
     }
 

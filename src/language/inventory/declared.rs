@@ -8,10 +8,13 @@ use crate::lazy_regex::LazyRegex;
 /// A command that contains this runs on the operator's machine, for that host.
 pub const HOST_MARK: &str = "{node}";
 
-/// The runbook's variable, which a shell would take for an empty one of its own.
-static VARIABLE: LazyRegex = LazyRegex::new(r"\$(node\b|\{node\})");
+/// That mark, also with one of the host's variables: `{node.instance_id}`.
+pub static HOST_MARKS: LazyRegex = LazyRegex::new(r"\{node(\.[A-Za-z_](?:-?[A-Za-z0-9_])*)?\}");
 
-/// The command of `works`, `leave` or `back`, or what is wrong with it.
+/// The runbook's variable, which a shell would take for an empty one of its own.
+static VARIABLE: LazyRegex = LazyRegex::new(r"\$(node\b|\{node[.}])");
+
+/// The command of `works`, `leader`, `leave` or `back`, or what is wrong with it.
 pub fn read_declared_command(key: &str, text: &str) -> Result<String, String> {
     let command = text.trim().replace("\r\n", "\n");
     let why = if command.is_empty() {
@@ -32,6 +35,8 @@ pub struct DeclaredService {
     pub group: String,
     pub unit: Option<String>,
     pub works: Option<String>,
+    /// A command that ends with 0 on the leader.
+    pub leader: Option<String>,
     /// What follows `may lose` in a declaration.
     pub may_lose: String,
     /// The commands `leave` and `back`.
@@ -60,6 +65,7 @@ impl fmt::Display for DeclaredService {
         for (key, text) in [
             ("unit", &self.unit),
             ("works", &self.works),
+            ("leader", &self.leader),
             ("leave", &leave),
             ("back", &back),
         ] {

@@ -33,7 +33,7 @@ pub(crate) use ansible_settings::MERGED;
 pub use cluster::ALL_NODES;
 pub use cluster::{Inventory, SshSettings};
 pub(crate) use cluster::{OUTSIDE_LIMIT, WITHOUT_NODES};
-pub use declared::{DeclaredService, HOST_MARK, read_declared_command};
+pub use declared::{DeclaredService, HOST_MARK, HOST_MARKS, read_declared_command};
 pub use describe::write_inventory;
 pub use describe::{describe_inventory, describe_without_secrets, write_kept_inventory};
 pub use error::InventoryError;

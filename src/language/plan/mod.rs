@@ -7,6 +7,7 @@ mod block_checks;
 mod build;
 mod declared_units;
 mod error;
+mod first_loss;
 mod forecast;
 mod identity;
 mod leaving;
@@ -23,6 +24,7 @@ mod watched;
 
 pub use build::{build_outline, build_plan, lay_out_plan};
 pub use error::PlanError;
+pub use first_loss::FirstLoss;
 pub use forecast::{Forecast, PlannedChange, forecast};
 pub use identity::{Edit, StepNames};
 pub use limit::{LIMIT_ORDER, LIMIT_SKIPS_STEP, LimitRule, NodeLimit};

@@ -124,6 +124,14 @@ pub enum Part<'p> {
     Body(Role, Scope, Vec<Resolved<'p>>),
 }
 
+/// The checks before a host's first change.
+#[derive(Default)]
+pub struct Admission<'p> {
+    /// The services of which only the budget is checked.
+    pub budgets: Vec<ServiceTarget>,
+    pub guards: Vec<Resolved<'p>>,
+}
+
 pub struct Command {
     /// Values that only the run knows appear by name.
     pub line: CommandLine,

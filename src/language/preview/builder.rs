@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use super::english::{English, as_clause};
-use super::items::{Cleanups, needs};
+use super::items::{Cleanups, needs, with_plain_names};
 use super::{Obstacles, PreviewItem, When};
 use crate::check::Origin;
 use crate::check::conventions::{Hook, ON_CHANGING_BLOCK, TIME_PASSES};
@@ -12,7 +12,7 @@ use crate::evaluate::Groups;
 use crate::inventory::NodeSet;
 use crate::plan::is_take_out;
 use crate::plan::resolve::{Part, Resolved, Resolver, Role, Scope};
-use crate::plan::{NodeLimit, Plan, Step, StepKind, service_key};
+use crate::plan::{NodeLimit, Plan, Step, StepId, StepKind, service_key};
 use crate::preview::condition_comment;
 use crate::syntax::{Arguments, Expression, ServiceAction, SimpleWord, Test};
 use crate::value::write_duration;
@@ -39,7 +39,8 @@ pub fn explain_plan(plan: &Plan, known: PreviewContext) -> (Vec<PreviewItem>, Ob
     let plan = &*plan.under_limit(known.limit.as_ref());
     let limit = NodeLimit::new(plan, known.limit.as_ref());
     let builder = PreviewBuilder::new(plan, &limit);
-    let mut items = builder.steps(&builder.resolver.runbook(&known.values, known.groups));
+    let items = builder.steps(&builder.resolver.runbook(&known.values, known.groups));
+    let mut items = with_plain_names(items);
     // Secrets, and in an outline the parameters without a value, appear by name.
     for parameter in plan.program.parameters.iter().rev() {
         let value = plan.arguments.iter().find(|(name, _)| *name == parameter.name);
@@ -69,6 +70,8 @@ pub struct PreviewBuilder<'p> {
     pub explained: RefCell<BTreeSet<String>>,
     pub obstacles: RefCell<Obstacles>,
     pub(super) cleanups: RefCell<Cleanups>,
+    /// Steps that are not described.
+    pub(super) hidden: BTreeSet<StepId>,
 }
 
 const COMPARISON: &str = "after each reboot, package upgrade or `losing $node`, a host must have its services, ports, mounts and addresses back, and accept a new login  [host-differs]";
@@ -106,6 +109,7 @@ impl<'p> PreviewBuilder<'p> {
             explained: RefCell::default(),
             obstacles: RefCell::default(),
             cleanups: RefCell::default(),
+            hidden: BTreeSet::new(),
         }
     }
 
@@ -115,7 +119,10 @@ impl<'p> PreviewBuilder<'p> {
 
     pub fn steps(&self, steps: &[Resolved<'p>]) -> Vec<PreviewItem> {
         let (mut items, mut probes) = (Vec::new(), Vec::new());
-        for step in steps {
+        for step in steps
+            .iter()
+            .filter(|resolved| !self.hidden.contains(&resolved.step.id))
+        {
             for (command, demand) in self.probes(step) {
                 items.push(remark(&demand));
                 probes.push((command, remark(demand)));
@@ -347,15 +354,7 @@ impl<'p> PreviewBuilder<'p> {
             }
             // A service with a guard shows that guard. Without one, its stop must not look unguarded.
             (Part::TakeDown(one), _) if !scope.in_outage && one.service.before_stop.is_empty() => {
-                let (name, budget) = (&one.service.name, one.service.budget.iter());
-                budget
-                    .map(|it| {
-                        remark(format!(
-                            "guard: {name} may lose {} at a time, this node included",
-                            it.node
-                        ))
-                    })
-                    .collect()
+                self.budget(one).into_iter().collect()
             }
             (Part::Body(role, inner, body), _) => {
                 // An `if` appears a second time, with one branch only, around the cleanups that it has registered.

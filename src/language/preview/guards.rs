@@ -8,7 +8,7 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{Stop, describe};
 use crate::guard::Budget;
 use crate::plan::resolve::{Part, Resolved, Scope};
-use crate::plan::{StepKind, service_key};
+use crate::plan::{ServiceTarget, StepKind, service_key};
 use crate::syntax::{Expression, Test, first_sentence};
 
 /// A longer command would hide the guard that it belongs to.
@@ -26,7 +26,7 @@ impl PreviewBuilder<'_> {
         let program = &self.resolver.plan.program;
         let definition = program.guard(&scope.frame.module, &call.name.node);
         let doc = definition.and_then(|guard| guard.doc.as_deref());
-        if let Some(doc) = doc {
+        if let Some(doc) = doc.filter(|_| !call.name.node.starts_with('_')) {
             let mut obstacles = self.obstacles.borrow_mut();
             if !obstacles.guards.iter().any(|(name, _)| *name == call.name.node) {
                 obstacles
@@ -35,6 +35,7 @@ impl PreviewBuilder<'_> {
             }
         }
         match english.guard(call) {
+            Some(about) if call.name.node.starts_with('_') => format!("{about}{holding}"),
             Some(about) => format!("{about}{holding}  [{name}{probes}]"),
             None => format!("`{name}` holds{holding}  [no description{probes}]"),
         }
@@ -65,6 +66,14 @@ impl PreviewBuilder<'_> {
             .collect()
     }
 
+    pub(super) fn budget(&self, target: &ServiceTarget) -> Option<PreviewItem> {
+        let name = &target.service.name;
+        let budget = &target.service.budget.as_ref()?.node;
+        Some(remark(format!(
+            "guard: {name} may lose {budget} at a time, this node included"
+        )))
+    }
+
     /// One line for all services whose budgets and guards a step checks a second time.
     pub fn merge_rechecks(&self, resolved: &Resolved<'_>, turns: &mut [Vec<PreviewItem>]) {
         let (mut limits, mut guards) = (Vec::new(), Vec::new());
@@ -84,7 +93,7 @@ impl PreviewBuilder<'_> {
                 )
             });
             let parts = Vec::from_iter(limits.into_iter().chain(guards)).join("; ");
-            turns[at] = vec![remark(format!("guard: {parts}"))];
+            turns[at] = Vec::from_iter((!parts.is_empty()).then(|| remark(format!("guard: {parts}"))));
         }
     }
 

@@ -1,9 +1,13 @@
 //! What is done with the items of a preview: what reads alike, and what nobody needs.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
+
+use regex::Captures;
 
 use super::PreviewItem;
 use crate::inventory::{NodeName, forget_node, name_node};
+use crate::lazy_regex::LazyRegex;
 use crate::plan::StepId;
 
 /// The cleanups that are registered and not shown yet.
@@ -121,7 +125,7 @@ pub(super) fn shape_on(items: &[PreviewItem], node: &NodeName) -> Vec<PreviewIte
     })
 }
 
-/// What an undo does, without what it waits for.
+/// What is done, without what is checked or waited for.
 pub(super) fn commands_alone(items: Vec<PreviewItem>) -> Vec<PreviewItem> {
     let kept = items.into_iter().filter_map(|item| match item {
         PreviewItem::Remark { .. } => None,
@@ -142,6 +146,15 @@ pub(super) fn commands_alone(items: Vec<PreviewItem>) -> Vec<PreviewItem> {
                 last,
                 items,
             }),
+        PreviewItem::Loop {
+            title,
+            example,
+            turns,
+        } => Some(PreviewItem::Loop {
+            title,
+            example,
+            turns: turns.into_iter().map(commands_alone).collect(),
+        }),
         item => Some(item),
     });
     kept.collect()
@@ -158,6 +171,41 @@ pub(super) fn forget(items: Vec<PreviewItem>, node: &NodeName) -> Vec<PreviewIte
 /// Names the node in all but commands, where `$node` belongs to the shell.
 pub(super) fn name(items: Vec<PreviewItem>, node: &NodeName) -> Vec<PreviewItem> {
     change(items, Depth::Words, &|text| name_node(text, node.as_str()))
+}
+
+/// Writes a module's internal variables, such as `$_pending`, like any other.
+pub(super) fn with_plain_names(mut items: Vec<PreviewItem>) -> Vec<PreviewItem> {
+    static INTERNAL: LazyRegex = LazyRegex::new(r"(\$\{?)_([a-z][a-z0-9_]*(?:-[a-z0-9_]+)*)");
+    let mut names = BTreeSet::new();
+    rename_values(&mut items, &mut names);
+    if names.is_empty() {
+        return items;
+    }
+    change(items, Depth::Whole, &|text| {
+        // Any other such name is the shell's.
+        let plain = |found: &Captures<'_>| {
+            if names.contains(&found[2]) {
+                format!("{}{}", &found[1], &found[2])
+            } else {
+                found[0].to_owned()
+            }
+        };
+        INTERNAL.replace_all(text, plain).into_owned()
+    })
+}
+
+fn rename_values(items: &mut [PreviewItem], renamed: &mut BTreeSet<String>) {
+    for item in items {
+        match item {
+            PreviewItem::Value { name, .. } if name.len() > 1 && name.starts_with('_') => {
+                name.remove(0);
+                renamed.insert(name.clone());
+            }
+            PreviewItem::Block { items, .. } => rename_values(items, renamed),
+            PreviewItem::Loop { turns, .. } => turns.iter_mut().for_each(|turn| rename_values(turn, renamed)),
+            _ => {}
+        }
+    }
 }
 
 /// How far a change goes.

@@ -1,5 +1,6 @@
 //! `quorate plan`: describes a plan without contacting a node.
 
+mod brief;
 mod builder;
 mod cleanup;
 mod command;
@@ -17,6 +18,7 @@ use serde::Serialize;
 use crate::inventory::NodeSet;
 
 use crate::plan::resolve::When;
+pub use brief::{Brief, abridge_plan};
 pub use builder::{PreviewBuilder, explain_plan};
 pub use builder::{PreviewContext, preview_plan};
 pub use comments::{condition_comment, pause_purpose, read_whether};

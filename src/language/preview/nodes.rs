@@ -15,8 +15,8 @@ impl<'p> PreviewBuilder<'p> {
     pub fn on(&self, resolved: &Resolved<'p>, on: &OnStep) -> Vec<PreviewItem> {
         let (scope, parts) = (&resolved.scope, &resolved.parts[..]);
         let manner = self.manner(scope, on);
-        if let [Part::Body(Role::Measured, _, body)] = parts {
-            let mut items = self.steps(body);
+        if let [Part::Body(Role::Measured, inner, body)] = parts {
+            let mut items = self.host_body(scope, inner, body);
             if let Some(name) = on.each.as_ref().filter(|name| needs(&items, name)) {
                 let (name, is) = (name.clone(), "this node".to_owned());
                 items.insert(0, PreviewItem::Value { name, is });
@@ -58,7 +58,7 @@ impl<'p> PreviewBuilder<'p> {
             let Some(node) = inner.node() else { continue };
             // All nodes are described in the same way, so that equal ones can be found.
             self.explained.borrow_mut().clone_from(&explained);
-            let own = self.steps(body);
+            let own = self.host_body(scope, inner, body);
             let items = forget(own.clone(), node);
             match groups.iter_mut().find(|(_, known)| *known == items) {
                 Some((alike, _)) => alike.insert(node.clone()),
@@ -133,6 +133,15 @@ impl<'p> PreviewBuilder<'p> {
             found.insert(0, remark(order));
         }
         found
+    }
+
+    fn host_body(&self, scope: &Scope, inner: &Scope, body: &[Resolved<'p>]) -> Vec<PreviewItem> {
+        let admission = self.resolver.admission(scope, inner, body);
+        let budgets = admission.budgets.iter();
+        let mut items: Vec<PreviewItem> = budgets.filter_map(|target| self.budget(target)).collect();
+        items.extend(self.steps(&admission.guards));
+        items.extend(self.steps(body));
+        items
     }
 
     /// The services that others of these nodes run and a group of them does not: the usual reason for other steps.

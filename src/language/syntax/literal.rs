@@ -5,7 +5,9 @@ use std::borrow::Cow;
 
 use super::{CompareOperator, Expression, Literal, Tree, Variable, find_all};
 use crate::diagnostic::Spanned;
-use crate::value::{Value, is_time_of_day, read_duration, read_percent, read_ratio, read_size, read_version};
+use crate::value::{
+    Type, Value, is_time_of_day, read_duration, read_percent, read_ratio, read_size, read_version,
+};
 
 impl Literal {
     /// A number with its unit, told by its form.
@@ -120,6 +122,22 @@ pub(crate) fn compared_with(
         None => item.clone(),
     });
     Cow::Owned(Spanned::new(Expression::List(items.collect()), right.span))
+}
+
+/// The items of a list that has only bare numbers, such as `[80 443]`. Each keeps its spelling.
+pub(crate) fn listed_numbers(items: &[Spanned<Expression>]) -> Option<Vec<Value>> {
+    let read = |item: &Spanned<Expression>| {
+        let Expression::Word(word) = &item.node else {
+            return None;
+        };
+        let value = match word.parse() {
+            Ok(negative @ ..0) => Value::Int(negative).spelled(word, false),
+            _ => Literal::read(word)?.value(),
+        };
+        matches!(value.kind(), Type::Int | Type::Number).then_some(value)
+    };
+    items.first()?;
+    items.iter().map(read).collect()
 }
 
 /// A copy in which each literal prints as quorate would print its value.

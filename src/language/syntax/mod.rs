@@ -19,7 +19,7 @@ pub use ast::*;
 pub(crate) use error::SyntaxError;
 pub use format::format_script;
 pub use keywords::{KEYWORDS, is_word};
-pub(crate) use literal::{compared_with, is_written_text, without_spellings};
+pub(crate) use literal::{compared_with, is_written_text, listed_numbers, without_spellings};
 pub use page::{format_page, is_page, page_code, parse_page, report_unread_blocks};
 pub use parse::{KnownStatements, parse_script, parse_script_again};
 pub use visit::{Tree, find_all};

@@ -3,7 +3,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::written::{counted, folded, milliseconds};
-use super::{CaughtBy, Debt, FanOut, RunFailure, StepResult};
+use super::{CaughtBy, Debt, FanOut, RunFailure, ShownTable, StepResult};
 use crate::diagnostic::Span;
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::StepId;
@@ -353,6 +353,9 @@ pub enum EventKind<S = Span> {
         what: String,
         /// The value as it prints; a table is several lines.
         value: String,
+        /// Its cells, if it is a table.
+        #[serde(flatten)]
+        table: Option<ShownTable>,
     },
     /// A value was measured and named.
     Named {

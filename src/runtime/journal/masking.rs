@@ -333,7 +333,12 @@ impl<S> EventKind<S> {
             } => vec![what, reason, why],
             E::Answered { text, .. } | E::Note { text, .. } => vec![text],
             E::Outage { why, .. } | E::LeftStopped { why, .. } => vec![why],
-            E::Shown { what, value, .. } => vec![what, value],
+            E::Shown {
+                what, value, table, ..
+            } => {
+                table.iter_mut().for_each(|table| table.mask(secrets));
+                vec![what, value]
+            }
             E::Named { value, .. } => vec![value],
             E::Branch { what, .. } => vec![what],
             E::Owes { debt, .. } => {

@@ -178,7 +178,7 @@ impl<S> EventKind<S> {
             Outage { why, opens; place by of_place }
             LeftStopped { service, why; place by of_place }
             Note { text; place by of_place }
-            Shown { what, value; place by of_place }
+            Shown { what, value, table; place by of_place }
             Named { name, value; place by of_place }
             CleaningUp { what, why; place by of_place }
             Caught { by; place by of_place, failure by relocated }
@@ -367,6 +367,7 @@ mod tests {
                 place: place(),
                 what: text("mds"),
                 value: text("a\nb\n"),
+                table: None,
             },
             EventKind::Named {
                 place: place(),

@@ -455,13 +455,17 @@ impl Executor<'_> {
         word: SimpleWord,
         value: &Written,
     ) -> StepOutcome {
-        let (place, shown) = (context.place(), self.shown(context, value).await?);
+        let place = context.place();
+        let said = self.measured(context, |evaluator, frame| evaluator.said(frame, value));
+        let said = said.await?;
+        let shown = said.to_string();
         match word {
             SimpleWord::Note => self.record(EventKind::Note { place, text: shown }),
             SimpleWord::Show => self.record(EventKind::Shown {
                 place,
                 what: crate::evaluate::describe(&value.node),
                 value: shown,
+                table: crate::journal::ShownTable::of(&said),
             }),
             SimpleWord::Fail | SimpleWord::Skip if context.is_shown => {
                 return Ok(self.hold_back(context, step));

@@ -72,6 +72,7 @@ impl<'w> Services<'_, 'w> {
                         place,
                         what,
                         value: value.to_owned(),
+                        table: None,
                     });
                 }
             }

@@ -264,3 +264,123 @@ fn a_simulation_has_a_canary() {
     let tokens: Vec<String> = kinds.filter(|it| it.starts_with("token")).collect();
     assert_eq!(tokens, ["token_taken", "token_returned"].repeat(3));
 }
+
+const SHOP: &str = r#"
+name = "shop"
+[groups]
+web = "w[1-3]"
+[services.app]
+on = "web"
+works = "appctl ping"
+"#;
+
+/// The commands that a simulated run has begun, or its exit code.
+fn commands(folder: &Path, runbook: &str) -> Result<Vec<String>, i32> {
+    let (code, events) = quorate(folder, runbook, "run a -i cluster.toml --sim --yes --format json");
+    let events = events
+        .lines()
+        .map(|line| serde_json::from_str::<Value>(line).expect("it is JSON"));
+    let started = events.filter(|event| event["event"] == "step_started");
+    let commands = started.filter_map(|event| Some(event["command"].as_str()?.to_owned()));
+    if code == 0 {
+        Ok(commands.collect())
+    } else {
+        Err(code)
+    }
+}
+
+#[test]
+fn drafts_for_an_own_service_run_in_a_simulation() {
+    let folder = folder(SHOP);
+    // A folder of the runbook's name does not hide it.
+    std::fs::create_dir(folder.path().join("a")).expect("the folder is writable");
+    for runbook in [
+        r#"on w3 < leave app stopped "retired" >"#,
+        r#"on w3 < stop app; leave app stopped "retired" >"#,
+        "on w3 < stop app; run \"umount /srv\" >\nmanual \"Replace the disk.\"\non w3 < start app >",
+        r#"on web serially < finally < start app >; stop app; if $node is w2 < skip "no" >; run "sync" >"#,
+        r#"on w1 < run "appctl dump"; fetch "/tmp/dump.sql" to "dumps" >"#,
+        r#"on w1 < restart app; wait up to 1m until (succeeds "journalctl -u app | grep -q serving") >"#,
+        r#"on w1 < probe "apt-get -s upgrade" >"#,
+    ] {
+        assert_eq!(commands(folder.path(), runbook).err(), None, "{runbook}");
+    }
+    let tables =
+        "let one = on w1 < probe \"date\" >\nlet other = on w2 < probe \"date\" >\nrequire ($one is $other)";
+    assert_eq!(errors(folder.path(), tables).len(), 1);
+    assert!(errors(folder.path(), &tables.replace("= on", "= on any")).is_empty());
+}
+
+#[test]
+fn numbers_in_a_list_are_numbers_with_a_spelling() {
+    let runbook = r#"on w1 < for n in ([010 9 100] | sort) < let next = $n + 1; run "use $n $next" > >"#;
+    let found = commands(folder(INVENTORY).path(), runbook);
+    assert_eq!(found.expect("it runs"), ["use 9 10", "use 010 11", "use 100 101"]);
+}
+
+#[test]
+fn a_host_adds_to_its_range_and_a_group_is_no_host() {
+    let nodes = "[nodes.w2]\nrack = \"b\"\n[nodes.\"w[1-3]\"]\nrack = \"a\"\nroom = \"r\"\n";
+    let runbook = r#"on web < run "at ${node.rack} ${node.room}" >"#;
+    let found = commands(folder(&format!("{INVENTORY}{nodes}")).path(), runbook);
+    assert_eq!(found.expect("it runs"), ["at a r", "at b r", "at a r"]);
+    let group = format!("{INVENTORY}[nodes.web]\nrack = \"a\"\n");
+    assert_eq!(commands(folder(&group).path(), "note \"\""), Err(2));
+}
+
+/// A folder whose three hosts are this machine.
+fn local_folder(tables: &str) -> TempDir {
+    let folder = folder(INVENTORY);
+    let name = folder.path().file_name().unwrap_or_default().to_string_lossy();
+    let inventory = INVENTORY.replace("shop", &format!("drafts{name}"));
+    let inventory = format!("{inventory}[nodes.\"w[1-3]\"]\nconnection = \"local\"\n{tables}");
+    std::fs::write(folder.path().join("cluster.toml"), inventory).expect("the folder is writable");
+    folder
+}
+
+#[test]
+fn the_leader_of_an_own_service_goes_last_and_its_commands_get_variables() {
+    let folder = local_folder(
+        r#"
+        [nodes.w1]
+        id = "i 1"
+        [nodes.w2]
+        id = "i 2"
+        [nodes.w3]
+        id = "i 3"
+        [services.app]
+        on = "web"
+        works = "test -n {node.id}"
+        leader = "test '{node.id}' = 'i 1'"
+        leave = "echo out {node.id} >>log"
+        back = "echo \"in {node}\" >>log"
+        watch = "0s"
+        "#,
+    );
+    let runbook = "on web serially, app_leader last < losing app < run \"true\" > >";
+    assert_eq!(quorate(folder.path(), runbook, "run a --yes").0, 0);
+    let log = std::fs::read_to_string(folder.path().join("log")).expect("it was written");
+    assert_eq!(log, "out i 2\nin w2\nout i 3\nin w3\nout i 1\nin w1\n");
+}
+
+#[test]
+fn a_report_is_csv_or_rows_of_json() {
+    let folder = local_folder("");
+    let runbook = r#"
+        note "no part of the report"
+        show (on w[1-2] in parallel < row sum="=1+1" said="a, \"b\"" free=(0 - 5) >)
+        on w[1-2] < show (row up="@now") >
+    "#;
+    let (code, csv) = quorate(folder.path(), runbook, "run a --yes --format csv");
+    let expected = "node,sum,said,free\nw1,'=1+1,\"a, \"\"b\"\"\",-5\nw2,'=1+1,\"a, \"\"b\"\"\",-5\n\nnode,up\nw1,'@now\nw2,'@now\n";
+    assert_eq!((code, csv.as_str()), (0, expected));
+    let (_, events) = quorate(folder.path(), runbook, "run a --yes --format json");
+    let mut events = events
+        .lines()
+        .map(|line| serde_json::from_str::<Value>(line).expect("it is JSON"));
+    let shown = events
+        .find(|event| event["event"] == "shown")
+        .expect("it shows one");
+    assert_eq!(shown["rows"][1]["node"], "w2");
+    assert_eq!(shown["rows"][1]["sum"], "=1+1");
+}

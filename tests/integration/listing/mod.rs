@@ -5,6 +5,7 @@ mod typed_commands;
 mod typist;
 
 use std::cell::RefCell;
+use std::collections::HashMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -139,6 +140,7 @@ fn has_stand_in(request: &Request) -> bool {
 
 #[test]
 fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
+    let private_name = regex::Regex::new(r"[ $`\[{]_[a-z]").expect("it is a pattern");
     for runbook in RUNBOOKS.iter().map(|it| it.name) {
         let known = GIVEN.iter().find(|it| it.0 == runbook);
         let (cluster, given) = known.map_or((None, ""), |it| (Some(it.1).filter(|it| !it.is_empty()), it.2));
@@ -158,7 +160,10 @@ fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
         assert_eq!((failure, sent.borrow().is_empty()), (None, false), "{runbook}");
         let hosts = Vec::from_iter(project.inventory().nodes().map(|it| it.name.as_str())).join(",");
         let listing = list(&line, "");
-        assert!(!listing.contains("$_"), "a private name:\n{listing}");
+        let plan = program().arg("plan").args(&line).finish();
+        for text in [listing.as_str(), &String::from_utf8_lossy(&plan.stdout)] {
+            assert_eq!(private_name.find(text), None, "{runbook}:\n{text}");
+        }
         let script = program().arg("expand").args(&line).finish();
         let length = String::from_utf8_lossy(&script.stdout).lines().count();
         assert!(
@@ -167,6 +172,8 @@ fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
         );
         assert!(!listing.contains(r"'\''"), "{listing}");
         let typed = type_in(&listing, &hosts);
+        // A run may choose another host to be first, so the order is that within each host's turn.
+        let mut reached: HashMap<(String, String), Vec<usize>> = HashMap::new();
         for act in sent.take().iter().filter(|it| !has_stand_in(it)) {
             let host = act.node.as_ref().map(ToString::to_string).unwrap_or_default();
             assert!(
@@ -175,8 +182,41 @@ fn shipped_runbooks_list_the_changes_of_a_simulated_run() {
                 act.command,
                 act.path
             );
+            let turn = act
+                .path
+                .parts()
+                .find(|part| part.starts_with('@'))
+                .unwrap_or_default();
+            let passed = reached.entry((turn.to_owned(), host.clone())).or_default();
+            let find = |start| {
+                let places = forms(act).map(|form| typed.position(&host, &form, start));
+                places.into_iter().flatten().min()
+            };
+            // Only a loop goes back.
+            let repeated = || passed.iter().copied().find(|place| find(*place) == Some(*place));
+            let place = find(passed.last().copied().unwrap_or_default()).or_else(repeated);
+            passed.push(
+                place.unwrap_or_else(|| panic!("{runbook}: `{}` comes too early:\n{listing}", act.command)),
+            );
         }
     }
+}
+
+#[test]
+fn a_budget_is_checked_before_the_first_change_of_a_host() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let inventory = folder.path().join("cluster.toml");
+    let text = "name = 'web'\n[groups]\nweb = 'w[1-3]'\n[services.app]\non = 'web'\nunit = 'app'\nworks = 'appctl ping'\n";
+    std::fs::write(&inventory, text).expect("it is written");
+    let runbook = r#"on web serially < run "appctl drain"; restart app >"#;
+    let line = words(&format!("- -i {}", inventory.display()));
+    let typed = type_in(&list(&line, runbook), "w1");
+    let place = |command| typed.position("w1", command, 0).expect(command);
+    assert!(place("appctl ping") < place("appctl drain"));
+    let plan = feed(program().args(["plan", "--format=json"]).args(&line), runbook);
+    let plan = String::from_utf8_lossy(&plan.stdout);
+    assert!(plan.find("\"remark\"").expect("it has a guard") < plan.find("appctl drain").expect("it drains"));
+    assert!(!plan.contains("_app"), "{plan}");
 }
 
 #[test]

@@ -32,13 +32,19 @@ impl Typed {
     }
 
     pub fn has(&self, host: &str, command: &str) -> bool {
-        self.on(host).into_iter().any(|typed| {
+        self.position(host, command, 0).is_some()
+    }
+
+    /// The place of a command among those of its host, at `start` or later.
+    pub fn position(&self, host: &str, command: &str, start: usize) -> Option<usize> {
+        let found = self.on(host).into_iter().skip(start).position(|typed| {
             if !typed.contains(MEASURED) {
                 return typed == command;
             }
             let pieces = Vec::from_iter(typed.split(MEASURED).map(regex::escape));
             pattern(&format!("(?s)^{}$", pieces.join(".*"))).is_match(command)
-        })
+        });
+        found.map(|place| start + place)
     }
 }
 

@@ -30,7 +30,8 @@ pub(super) use rehearse::RehearseFlags;
 pub(super) use roll_back::RollBackFlags;
 use shared::read_timeout;
 pub(super) use shared::{
-    ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, RunbookFlags, SshFlags, WindowFlags,
+    ClusterFlags, Format, LockFlags, OutputFlags, ReportFlags, ReportFormat, RunbookFlags, SshFlags,
+    WindowFlags,
 };
 
 const HELP_WIDTH: usize = 80;

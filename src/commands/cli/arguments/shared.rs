@@ -16,6 +16,23 @@ pub(in crate::cli) enum Format {
     Json,
 }
 
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+pub(in crate::cli) enum ReportFormat {
+    #[default]
+    Human,
+    Json,
+    Csv,
+}
+
+impl From<Format> for ReportFormat {
+    fn from(format: Format) -> ReportFormat {
+        match format {
+            Format::Human => ReportFormat::Human,
+            Format::Json => ReportFormat::Json,
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(in crate::cli) enum SshProgram {
     // The one that is installed.
@@ -195,8 +212,16 @@ impl Default for OutputFlags {
 /// How a run is shown.
 #[derive(Debug, Clone, Default, Args)]
 pub(in crate::cli) struct ReportFlags {
-    #[command(flatten)]
-    pub output: OutputFlags,
+    /// Print text for people, JSON for programs, or the tables of `show` as CSV.
+    #[arg(
+        long,
+        value_enum,
+        hide_possible_values = true,
+        hide_default_value = true,
+        value_name = "human|json|csv",
+        default_value = "human"
+    )]
+    pub format: ReportFormat,
     /// Show the full output of every command. Also list the hosts for which quorate uses the system's ssh client.
     #[arg(short, long)]
     pub verbose: bool,

@@ -150,7 +150,9 @@ impl<'a, W: Write> LiveReport<'a, W> {
                 self.enter(brief, node, Phase::Checking);
             }
             EventKind::NodeEnded { .. } => return self.end_turn(brief, event),
-            EventKind::Shown { place, what, value } => {
+            EventKind::Shown {
+                place, what, value, ..
+            } => {
                 if let Some((line, table)) = self.read_table(event, value).filter(|_| what != ORDER_OF_HOSTS)
                 {
                     let output = table.folded().to_string();

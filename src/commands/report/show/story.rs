@@ -312,7 +312,9 @@ fn read_printed(what: &EventKind) -> Option<(Printed, Option<&NodeName>)> {
             let is_open = matches!(result, StepResult::RunFailure(_));
             (place, what, name_result(result).to_owned(), text, is_open)
         }
-        EventKind::Shown { place, what, value } => (place, what, "shown".to_owned(), value.clone(), true),
+        EventKind::Shown {
+            place, what, value, ..
+        } => (place, what, "shown".to_owned(), value.clone(), true),
         _ => return None,
     };
     let printed = Printed {

@@ -16,8 +16,29 @@ const PACKAGES: [&str; 5] = [
     "pstorage-metadata-server",
 ];
 
+/// Whether a package manager is only to say what it would do.
+pub(in crate::simulator) fn is_preview(words: &[String]) -> bool {
+    const OPTIONS: [&str; 5] = [
+        "--simulate",
+        "--dry-run",
+        "--just-print",
+        "--no-act",
+        "--assumeno",
+    ];
+    let is_apt = words[0].contains("apt");
+    words.iter().any(|word| {
+        let letters = word
+            .strip_prefix('-')
+            .filter(|letters| letters.chars().all(char::is_alphabetic));
+        OPTIONS.contains(&word.as_str()) || (is_apt && letters.is_some_and(|letters| letters.contains('s')))
+    })
+}
+
 /// Runs `yum [-y] update|check-update|install|remove`, and what other package managers call so.
 pub(in crate::simulator) fn run_manager(world: &mut World, task: &Task) -> Progress {
+    if is_preview(&task.words) {
+        return Progress::Unknown;
+    }
     let arguments = task.arguments();
     let is_apt = task.words[0].contains("apt");
     let mut words = arguments.iter().filter(|word| !word.starts_with('-'));

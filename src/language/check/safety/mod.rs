@@ -157,6 +157,12 @@ struct Loss {
     members: usize,
 }
 
+/// A `finally`. It also runs after each `skip` that follows it.
+struct Final<'b> {
+    body: &'b Block,
+    earlier_skips: usize,
+}
+
 struct SafetyAnalysis<'a, 'p> {
     declared: &'a Declared,
     learned: &'a Learned,
@@ -192,7 +198,7 @@ impl SafetyAnalysis<'_, '_> {
     fn block(&mut self, body: &Block, state: &mut State, flow: &FlowContext) {
         let known = self.words.len();
         self.check_race(body, flow);
-        let mut finals: Vec<&Block> = Vec::new();
+        let mut finals: Vec<Final<'_>> = Vec::new();
         for statement in body {
             if state.is_over {
                 break;
@@ -203,12 +209,18 @@ impl SafetyAnalysis<'_, '_> {
             }
             self.fuel -= 1;
             if let Statement::Finally(body) = &statement.node {
-                finals.push(body);
+                let earlier_skips = self.skipped.len();
+                finals.push(Final { body, earlier_skips });
             } else {
                 self.statement(statement, state, flow);
             }
         }
-        for body in finals.into_iter().rev() {
+        for Final { body, earlier_skips } in finals.into_iter().rev() {
+            let mut skipped = self.skipped.split_off(earlier_skips);
+            for state in &mut skipped {
+                self.block(body, state, flow);
+            }
+            self.skipped.append(&mut skipped);
             let was_over = std::mem::replace(&mut state.is_over, false);
             self.block(body, state, flow);
             state.is_over |= was_over;

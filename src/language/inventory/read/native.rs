@@ -86,6 +86,7 @@ pub(super) fn read_native(
     if let Some(names) = fields.secrets.take() {
         imported.secret_marks.0.extend(names.into_strings());
     }
+    let imported_hosts: NodeSet = imported.nodes.iter().map(|node| node.name.clone()).collect();
     for mut node in imported.nodes {
         if let Some(own) = nodes.remove(&node.name) {
             node.address = own.address.or(node.address);
@@ -97,6 +98,7 @@ pub(super) fn read_native(
     }
     imported.groups.remove(ALL_NODES);
     let mut groups = file.read_groups(top, &nodes, imported.groups)?;
+    file.refuse_groups_as_nodes(top, &groups, &imported_hosts)?;
     for host in groups.values().flatten() {
         nodes
             .entry(host.clone())
@@ -208,21 +210,23 @@ impl<'a> File<'a> {
     ) -> Result<(BTreeMap<NodeName, Node>, Vec<SetLayer>), InventoryError> {
         let mut layers = Vec::new();
         let mut nodes: BTreeMap<NodeName, Node> = BTreeMap::new();
-        let mut written: HashMap<NodeName, Range<usize>> = HashMap::new();
-        let table = self.table(top, "nodes")?;
-        // In the order of the file, so that of two entries the later one is the second.
-        let mut entries: Vec<_> = table.into_iter().flatten().collect();
-        entries.sort_by_key(|(key, _)| key.span().start);
-        for (key, value) in entries {
-            let set = self.expand(key.get_ref(), key.span(), &|_| None)?;
+        let mut entries = Vec::new();
+        for (key, value) in self.table(top, "nodes")?.into_iter().flatten() {
+            entries.push((self.expand(key.get_ref(), key.span(), &|_| None)?, key, value));
+        }
+        // A host's own entry adds to that of its range. Otherwise, the later of two entries is the second.
+        entries.sort_by_key(|(set, key, _)| (set.len() == 1, key.span().start));
+        let mut written: HashMap<(NodeName, bool), Range<usize>> = HashMap::new();
+        for (set, key, value) in entries {
             let mut template = self.read_node(key.get_ref(), value, &set)?;
             let variables = std::mem::take(&mut template.variables);
+            let has_own_way = template.address.is_some() || variables.contains_key("connection");
             layers.push((
                 set.clone(),
                 variables::make_layer(self, key.get_ref(), variables, value),
             ));
             for name in &set {
-                if let Some(first) = written.insert(name.clone(), key.span()) {
+                if let Some(first) = written.insert((name.clone(), set.len() == 1), key.span()) {
                     return Err(InventoryError::DuplicateHost {
                         host: name.to_string(),
                         file: self.source.clone(),
@@ -230,17 +234,41 @@ impl<'a> File<'a> {
                         second: span(key.span()),
                     });
                 }
-                let name = name.clone();
-                nodes.insert(
-                    name.clone(),
-                    Node {
-                        name,
-                        ..template.clone()
-                    },
-                );
+                let mut node = Node {
+                    name: name.clone(),
+                    ..template.clone()
+                };
+                if let Some(of_range) = nodes.remove(name) {
+                    node.login.is_local |= of_range.login.is_local && !has_own_way;
+                    node.environment = of_range.environment.into_iter().chain(node.environment).collect();
+                }
+                nodes.insert(name.clone(), node);
             }
         }
         Ok((nodes, layers))
+    }
+
+    /// `[nodes.web]` would add a host of that name, and say nothing about those of the group.
+    fn refuse_groups_as_nodes(
+        &self,
+        top: &DeTable<'a>,
+        groups: &BTreeMap<String, NodeSet>,
+        imported_hosts: &NodeSet,
+    ) -> Result<(), InventoryError> {
+        for key in self.table(top, "nodes")?.into_iter().flat_map(DeTable::keys) {
+            let name = key.get_ref().as_ref();
+            let host = NodeName::from(name);
+            if let Some(members) = groups.get(name)
+                && !members.contains(&host)
+                && !imported_hosts.contains(&host)
+            {
+                let why = format!(
+                    "`{name}` is a group; write [variables.{name}] for its variables, or [nodes.\"{members}\"]"
+                );
+                return Err(self.refuse(key.span(), &why));
+            }
+        }
+        Ok(())
     }
 
     /// Reads what is said of each node of `set`; the name is put in by the caller.
@@ -497,7 +525,7 @@ aliases = ["n3.example"]
                 "'@x'",
             ),
             (
-                "name = 'a'\n[nodes.'n[1-3]']\nrack = 'r'\n[nodes.n2]\nrack = 's'",
+                "name = 'a'\n[nodes.'n[1-3]']\nrack = 'r'\n[nodes.'n[2-4]']\nrack = 's'",
                 "`n2` is defined twice",
                 "'n[1-3]'",
             ),

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use crate::inventory::{DeclaredService, HOST_MARK, Typed};
+use regex::Regex;
+
+use crate::inventory::{DeclaredService, HOST_MARKS, Typed};
 use crate::library::jinja::render_own;
 use crate::value::{quote, write_duration};
 
@@ -42,7 +44,10 @@ pub fn write_declared_module(service: &DeclaredService, module: &str) -> String 
         texts.push(("has_not_failed", write_not_failed(&quote(unit))));
     }
     if let Some(works) = &service.works {
-        texts.push(("works", write_with_host(works, HOST_MARK)));
+        texts.push(("works", write_test(works)));
+    }
+    if let Some(leader) = &service.leader {
+        texts.push(("leader", write_test(leader)));
     }
     if let Some((leave, back)) = &service.pool {
         texts.push(("leave", write_command(leave)));
@@ -52,14 +57,15 @@ pub fn write_declared_module(service: &DeclaredService, module: &str) -> String 
         texts.push(("watch", write_duration(watch)));
         texts.push(("watch_limit", write_duration(watch * 2 + Duration::from_mins(1))));
     }
-    let works_is_local = service
-        .works
-        .as_ref()
-        .is_some_and(|works| works.contains(HOST_MARK));
+    let is_local =
+        |command: &Option<String>| command.as_deref().is_some_and(|text| HOST_MARKS.is_match(text));
     let values = texts
         .into_iter()
         .map(|(name, text)| (name, Typed::Text(text)))
-        .chain([("works_is_local", Typed::Bool(works_is_local))]);
+        .chain([
+            ("works_is_local", Typed::Bool(is_local(&service.works))),
+            ("leader_is_local", Typed::Bool(is_local(&service.leader))),
+        ]);
     render_own(TEMPLATE, values)
 }
 
@@ -68,17 +74,29 @@ pub(crate) fn write_not_failed(unit: &str) -> String {
     format!("(probe \"systemctl is-active {unit}\" ok=[0 1 3 4]) is not \"failed\"")
 }
 
+/// The condition that a command ends with 0.
+fn write_test(command: &str) -> String {
+    let test = format!(
+        "(succeeds \"{}\" no=$_failures)",
+        write_with_host(command, &HOST_MARKS)
+    );
+    if HOST_MARKS.is_match(command) {
+        return format!("(locally < {test} >)");
+    }
+    test
+}
+
 fn write_command(command: &str) -> String {
-    let run = format!("run \"{}\"", write_with_host(command, HOST_MARK));
-    if command.contains(HOST_MARK) {
+    let run = format!("run \"{}\"", write_with_host(command, &HOST_MARKS));
+    if HOST_MARKS.is_match(command) {
         return format!("let _host = $node; locally < {run} >");
     }
     run
 }
 
-/// A command as a text of a runbook, with `$_host` for each `mark`. quorate quotes the host's name itself, so it must
-/// stand outside the user's quotes.
-pub fn write_with_host(command: &str, mark: &str) -> String {
+/// A command as a text of a runbook, with `$_host` for each of the `marks`. A mark's first group is the field of the
+/// host, if any. quorate quotes the value itself, so it must stand outside the user's quotes.
+pub fn write_with_host(command: &str, marks: &Regex) -> String {
     let mut text = String::new();
     let mut open = None;
     let mut is_escaped = false;
@@ -87,12 +105,8 @@ pub fn write_with_host(command: &str, mark: &str) -> String {
         '\n' => text.push_str("\\n"),
         _ => text.push(letter),
     };
-    for (number, part) in command.split(mark).enumerate() {
-        if number > 0 {
-            open.into_iter().for_each(|quote| push(&mut text, quote));
-            text.push_str("${_host}");
-            open.into_iter().for_each(|quote| push(&mut text, quote));
-        }
+    let mut found = marks.captures_iter(command);
+    for part in marks.split(command) {
         for letter in part.chars() {
             match (std::mem::take(&mut is_escaped), open, letter) {
                 (false, None | Some('"'), '\\') => is_escaped = true,
@@ -101,6 +115,12 @@ pub fn write_with_host(command: &str, mark: &str) -> String {
                 _ => {}
             }
             push(&mut text, letter);
+        }
+        if let Some(mark) = found.next() {
+            let field = mark.get(1).map_or("", |field| field.as_str());
+            open.into_iter().for_each(|quote| push(&mut text, quote));
+            text.push_str(&format!("${{_host{field}}}"));
+            open.into_iter().for_each(|quote| push(&mut text, quote));
         }
     }
     text

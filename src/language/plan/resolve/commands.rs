@@ -1,11 +1,11 @@
 //! The steps that send commands: `run`, `probe`, `reboot`, and services with their hooks.
 
-use super::{Command, Part, Resolved, Resolver, Role, Scope};
+use super::{Admission, Command, Part, Resolved, Resolver, Role, Scope};
 use crate::check::{Effect, Impact, ServiceDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
 use crate::plan::StepKind;
-use crate::plan::{ServiceTarget, Step, is_take_out, order_services};
+use crate::plan::{FirstLoss, ServiceTarget, Step, is_take_out, order_services};
 use crate::syntax::{Arguments, CommandCall, Expression, ServiceAction, Template, TemplatePart};
 use crate::value::CommandLine;
 
@@ -227,6 +227,23 @@ impl<'p> Resolver<'p> {
         parts.extend(self.after_start(scope, &targets));
         parts.extend(returns.map(|returns| Part::Body(Role::Main, inner, returns)));
         parts
+    }
+
+    /// What a run checks before it begins a host's outermost block. `scope` is that of the `on`.
+    pub fn admission(&self, scope: &Scope, inner: &Scope, body: &[Resolved<'p>]) -> Admission<'p> {
+        let mut admission = Admission::default();
+        if scope.node().is_some() || scope.in_outage || !scope.hooks.is_empty() {
+            return admission;
+        }
+        let loss = FirstLoss::find(self.plan, body);
+        for target in loss.services.iter().filter(|_| loss.has_changed) {
+            let guards = self.plan.guards_ahead(target, !loss.is_prepared);
+            match guards.and_then(|guards| self.hook(inner, target, "stop", Role::Main, guards)) {
+                Some(Part::Body(_, _, guards)) => admission.guards.extend(guards),
+                _ => admission.budgets.push(target.clone()),
+            }
+        }
+        admission
     }
 
     fn before_stop(&self, scope: &Scope, targets: &[ServiceTarget]) -> Vec<Part<'p>> {

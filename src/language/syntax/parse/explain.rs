@@ -316,7 +316,7 @@ fn name_of(rule: Rule) -> Option<String> {
             "a value"
         }
         Rule::filter | Rule::plain_filter => "a filter",
-        Rule::test | Rule::guard_call => "a guard or a condition in `( )`",
+        Rule::test | Rule::denial | Rule::guard_call => "a guard or a condition in `( )`",
         Rule::type_expression | Rule::table_type | Rule::choice => "a type",
         Rule::gap => "a space",
         Rule::positional | Rule::bare | Rule::run_of_text | Rule::item => "a word",

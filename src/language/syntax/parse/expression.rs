@@ -356,6 +356,11 @@ impl<'a> Reader<'a> {
         let inner = first(pair.into_inner());
         let test = match inner.as_rule() {
             Rule::group => Test::Condition(self.inside(inner)),
+            Rule::denial => {
+                let group = inner.into_inner().next_back().expect("a group follows `not`");
+                let denied = Expression::Not(self.boxed(group));
+                Test::Condition(Box::new(Spanned::new(denied, span)))
+            }
             _ => Test::Guard(self.guard_call(inner)),
         };
         if let Test::Guard(call) = &test
@@ -561,7 +566,7 @@ fn bare_condition(call: &GuardCall, written: &str) -> Option<String> {
         if !meant.is_empty() {
             meant.push(' ');
         }
-        if begins && !is_word {
+        if begins && !is_word && !word.starts_with('(') {
             meant.push_str("holds ");
         }
         meant.push_str(word);

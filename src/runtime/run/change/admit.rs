@@ -1,31 +1,18 @@
 //! Before a host's first change: what would refuse later refuses now, and an unknown command finds the host drained.
 
 use super::HostChange;
-use crate::check::Origin;
-use crate::check::conventions::Hook;
 use crate::guard::Budget;
-use crate::plan::resolve::{Part, Resolved, When};
-use crate::plan::{OnStep, ServiceTarget, Step, StepKind, steps_within};
+use crate::plan::{FirstLoss, OnStep, ServiceTarget, Step, StepKind, steps_within};
 use crate::run::decide::Next;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::gate::forecast::{Departure, Forecast};
 use crate::run::gate::overrides::{ADMISSION, budget_name};
 use crate::shell::Opacity;
-use crate::syntax::{CommandCall, ServiceAction, SimpleWord, Written};
+use crate::syntax::{CommandCall, Written};
 use crate::value::Truth;
 
 /// The part of a path for the steps by which a host leaves its pools for its whole block.
 const DRAIN: &str = "out of its pools";
-
-/// The first step of a block that is certain to take something down, if the runbook changes the host before it.
-#[derive(Clone, Default)]
-struct FirstLoss {
-    services: Vec<ServiceTarget>,
-    has_changed: bool,
-    /// Whether an earlier step may be what makes the guards hold.
-    is_prepared: bool,
-    is_complete: bool,
-}
 
 impl HostChange<'_, '_> {
     pub(super) async fn admit(&self, on: &OnStep) -> Result<(), Interrupt> {
@@ -113,9 +100,7 @@ impl HostChange<'_, '_> {
             return Ok(());
         }
         let loss = run.cached((ADMISSION, there.step, &there.frame), || {
-            let mut loss = FirstLoss::default();
-            self.find_loss(&run.resolver().resolve(run.scope(there), &on.body), &mut loss);
-            loss
+            FirstLoss::find(run.plan, &run.resolver().resolve(run.scope(there), &on.body))
         });
         if !loss.has_changed || loss.services.is_empty() {
             return Ok(());
@@ -127,58 +112,6 @@ impl HostChange<'_, '_> {
         }
         let services = gate.at_risk(there, node, services).await?;
         gate.ask_ahead(there, node, &services, !loss.is_prepared).await
-    }
-
-    fn find_loss(&self, steps: &[Resolved<'_>], loss: &mut FirstLoss) {
-        let program = &self.run.plan.program;
-        for Resolved { step, scope, parts } in steps {
-            match &step.kind {
-                StepKind::Undo(..) | StepKind::Finally(_) => continue,
-                StepKind::Verb { verb, .. } if verb.hook == Some(Hook::ChangingBlock) => continue,
-                StepKind::Verb { verb, .. } if verb.takes_out() => {
-                    loss.is_prepared = true;
-                    continue;
-                }
-                StepKind::Verb { verb, .. } if program.origin(verb.span) == Origin::FILES => {
-                    loss.has_changed |= step.acts();
-                    continue;
-                }
-                // After these, the step may not come, or may find another cluster.
-                StepKind::Wait { .. }
-                | StepKind::Manual { .. }
-                | StepKind::On(_)
-                | StepKind::Try(..)
-                | StepKind::Retry { .. }
-                | StepKind::Outage { .. }
-                | StepKind::Simple(SimpleWord::Skip, _) => loss.is_complete = true,
-                StepKind::Service(call) if call.action.node == ServiceAction::Start => {
-                    loss.is_complete = true
-                }
-                _ => {}
-            }
-            for part in parts {
-                match part {
-                    _ if loss.is_complete => {}
-                    Part::TakeDown(target) if scope.when == When::Always => {
-                        loss.services.push(target.clone())
-                    }
-                    Part::TakeDown(_) => loss.is_complete = true,
-                    // The hooks of a service stand between the services of one statement.
-                    Part::Body(_, inner, body) if inner.hooks.is_empty() && loss.services.is_empty() => {
-                        self.find_loss(body, loss)
-                    }
-                    Part::Command(command) if command.acts && loss.services.is_empty() => {
-                        loss.is_complete = !program.is_users_text(step.span);
-                        (loss.has_changed, loss.is_prepared) = (true, true);
-                    }
-                    _ => {}
-                }
-            }
-            loss.is_complete |= !loss.services.is_empty();
-            if loss.is_complete {
-                return;
-            }
-        }
     }
 
     fn is_unknown(&self, call: &CommandCall) -> bool {

@@ -56,7 +56,6 @@ use tokio::task::unconstrained;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use super::watch::Leaving;
-use crate::check::conventions::ON_HAND_OVER;
 use crate::inventory::NodeName;
 use crate::journal::RunFailureKind;
 use crate::plan::{Hooks, ServiceTarget, Step};
@@ -169,16 +168,7 @@ impl<'r, 'w> Gate<'r, 'w> {
             if let Err(refused) = self.ask_budget(context, node, one).await {
                 return Err(self.name_all_needs(context, one, target, refused).await);
             }
-            // The budget of a balancer's pool is a guard, because each pool has its own.
-            let with_guards = with_guards || self.run.plan.program.is_pool_membership(&one.service);
-            let guards = self.run.services().hooks(one).map(|it| &it.before_stop);
-            if let Some(guards) = guards.filter(|it| with_guards && !it.iter().any(Step::acts))
-                && self
-                    .run
-                    .plan
-                    .program
-                    .service_verb(&one.service, ON_HAND_OVER)
-                    .is_none()
+            if let Some(guards) = self.run.plan.guards_ahead(one, with_guards)
                 && let Err(refused) = self.ask_guards(context, one, guards).await
             {
                 return Err(self.name_all_needs(context, one, target, refused).await);

@@ -559,6 +559,7 @@ impl Scheduler<'_, '_> {
                 place: self.context.place(),
                 what: what.to_owned(),
                 value: gather(rows).to_string(),
+                table: None,
             });
         }
     }

@@ -18,6 +18,7 @@ struct ServiceTable {
     on: Option<Texts>,
     unit: Option<Text>,
     works: Option<Text>,
+    leader: Option<Text>,
     may_lose: Option<Spanned<Budget>>,
     leave: Option<Text>,
     back: Option<Text>,
@@ -75,6 +76,7 @@ pub(super) fn read_services<'a>(
             group: group.clone(),
             unit: written.unit.map(|unit| read_unit(file, unit)).transpose()?,
             works: command("works", written.works)?,
+            leader: command("leader", written.leader)?,
             may_lose: read_budget(file, written.may_lose, groups[&group].len())?,
             pool: match (command("leave", written.leave)?, command("back", written.back)?) {
                 (Some(_), None) => return Err(lacks("`back`, the command that undoes `leave`")),

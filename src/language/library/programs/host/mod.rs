@@ -406,11 +406,14 @@ impl Unit {
             && !self.get("DropInPaths").contains("pacemaker")
     }
 
-    /// A daemon may have a timer too, but it also starts with the host.
+    /// A daemon may have a trigger too, but it also starts with the host. So does anacron, so a timer settles it.
     fn is_job(&self) -> bool {
         let is_daemon = self.is_enabled() && self.is_wanted() && self.get("Type") != "oneshot";
         let starts_jobs = |trigger: &str| !trigger.ends_with(".socket") || self.name().contains('@');
-        !is_daemon && self.list("TriggeredBy").any(starts_jobs)
+        let has_timer = self
+            .list("TriggeredBy")
+            .any(|trigger| trigger.ends_with(".timer"));
+        has_timer || (!is_daemon && self.list("TriggeredBy").any(starts_jobs))
     }
 
     fn is_service(&self) -> bool {
