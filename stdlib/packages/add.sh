@@ -6,7 +6,11 @@ if [ -n "$patterns" ]; then
   case $manager in
   apt) apt_simulate install $wanted && touched=$planned ;;
   zypper) zypper_ask install --dry-run $wanted; zypper_check_plan; zypper_read ;;
-  *) dnf_call --assumeno install $wanted; dnf_read ;;
+  *)
+    dnf_call --assumeno install $wanted
+    search "^Transaction Summary" || give_up "$manager cannot plan the installation"
+    dnf_read
+    ;;
   esac
   for package in $touched; do
     package=${package#*/}

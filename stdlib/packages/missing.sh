@@ -10,7 +10,15 @@ list_missing() {
       fail "dpkg cannot read its database"
     case $name in *=*) version=${name#*=}= ;; *) version="" ;; esac
     case $state in *"<installed>=$version"*) continue ;; esac
-    provided=$(dpkg-query -W -f "\${db:Status-Status} \${Provides},\n") || fail "dpkg cannot read its database"
-    echo "$provided" | sed -n "s/^installed //p" | tr -s ", " "\n" | grep -qxF -e "$name" || echo "$name"
+    is_provided "$name" || echo "$name"
   done
+}
+is_provided() {
+  providers=$(dpkg-query -W -f "\${db:Status-Status}: \${Provides},\n") || fail "dpkg cannot read its database"
+  while read -r line; do
+    case $line in installed:*" $1,"* | installed:*" $1 ("*) return 0 ;; esac
+  done <<END
+$providers
+END
+  return 1
 }
