@@ -125,7 +125,7 @@ restore_path() {
   case $deed in
   link | removal)
     if is_there "$2/item"; then
-      # A service may have made the folder anew.
+      # A service may have recreated the folder.
       ! is_there "$1" || { ! is_folder "$1" && ! is_folder "$2/item"; } || mv -T "$1" "$2/newer" || return
       mv -f -T "$2/item" "$1"
     elif [ "$deed" = link ] && is_as_written "$1"; then

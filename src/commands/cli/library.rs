@@ -146,7 +146,9 @@ pub(super) fn write_template(flags: &NewFlags) -> Result<Exit, Stop> {
     let body = if is_deploy {
         write_deploy(name, inventory)
     } else {
-        systems.find_map(|it| template_for(it)).unwrap_or(ANY.to_owned())
+        systems
+            .find_map(|system| template_for(system))
+            .unwrap_or(ANY.to_owned())
     };
     let file = format!("{name}.runbook");
     write_new(Path::new(&file), &body.replace("NAME", name))?;

@@ -14,7 +14,7 @@ pub(crate) struct RecordSummary {
     pub accounts: Vec<String>,
     pub orders: Vec<NamedOrder>,
     pub has_packages: bool,
-    /// Only root can tell of which runs the host has lists of packages.
+    /// Only root can see which runs have left package lists on the host.
     pub may_have_packages: bool,
     pub has_record_of_root: bool,
     /// The ids of other users that have a record.

@@ -215,7 +215,7 @@ impl Checker<'_, '_> {
             &self.scope,
         ));
         let (fine, help) = match operator.node {
-            O::Is | O::IsNot if on_tables::have_other_nodes(&left.node, &right.node, &self.scope) => {
+            O::Is | O::IsNot if on_tables::have_other_nodes(&left.node, &right.node, self) => {
                 (false, Some(on_tables::HELP.to_owned()))
             }
             O::Is | O::IsNot => (are_alike(&one, &two), None),

@@ -102,7 +102,7 @@ impl Checker<'_, '_> {
                 self.place_in_path(&value.node);
                 self.bind_value(name, (kind, words), Role::Value, value);
                 self.scope.know(&name.node, constant_text(&value.node));
-                super::on_tables::remember(name, value, &mut self.scope);
+                super::on_tables::remember(name, value, self);
                 super::number_origin::remember(name, value, &mut self.scope);
             }
             Statement::Verb(call) if super::file_arguments::refuse_unmatchable_pattern(self, call) => {}

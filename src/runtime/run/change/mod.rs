@@ -10,15 +10,15 @@
 //! | commit | here: the undos are discarded, and the backups kept | roll back |
 //!
 //! Until its commit or the end of its rollback, the host itself remembers a change; see `notes`. For a later
-//! `quorate roll-back`, it keeps a `record`.
+//! `quorate roll-back`, it keeps a record; see `recording`.
 
 mod admit;
 pub(super) mod log;
 mod notes;
 mod pending;
 pub(super) mod pools;
-mod record;
 mod recorded_host;
+mod recording;
 mod rollback;
 mod summary;
 mod survey;

@@ -18,7 +18,8 @@ use crate::value::{CommandLine, quote};
 
 impl HostChange<'_, '_> {
     pub async fn record_ahead(&self, act: &Act) {
-        let (run, context) = (self.run, self.context);
+        let run = self.run;
+        let context = self.context;
         if run.plan.inventory.is_simulated || run.is_simulation() || context.undo.is_some() {
             return;
         }
