@@ -92,8 +92,11 @@ impl PreviewBuilder<'_> {
                     guards.join(" ")
                 )
             });
-            let parts = Vec::from_iter(limits.into_iter().chain(guards)).join("; ");
-            turns[at] = Vec::from_iter((!parts.is_empty()).then(|| remark(format!("guard: {parts}"))));
+            let parts: Vec<_> = limits.into_iter().chain(guards).collect();
+            turns[at].clear();
+            if !parts.is_empty() {
+                turns[at].push(remark(format!("guard: {}", parts.join("; "))));
+            }
         }
     }
 

@@ -50,14 +50,14 @@ impl Rollback<'_> {
         let mut orders: Vec<(&NamedOrder, NodeSet)> = Vec::new();
         for (host, kept) in self.kept.iter().filter(|(_, kept)| is_last(kept)) {
             for order in repeated_orders(kept) {
-                match orders.iter_mut().find(|(known, _)| *known == order) {
-                    Some((_, known)) => known.insert(host.clone()),
-                    // systemd must have read its files before any restart.
-                    None if order.units.is_empty() => {
-                        orders.insert(0, (order, NodeSet::from_iter([host.clone()])))
-                    }
-                    None => orders.push((order, NodeSet::from_iter([host.clone()]))),
+                if let Some((_, hosts)) = orders.iter_mut().find(|(known, _)| *known == order) {
+                    hosts.insert(host.clone());
+                    continue;
                 }
+                let hosts = [host.clone()].into_iter().collect();
+                // systemd must have read its files before any restart.
+                let place = if order.units.is_empty() { 0 } else { orders.len() };
+                orders.insert(place, (order, hosts));
             }
         }
         let lacks_root =
