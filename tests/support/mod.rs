@@ -133,6 +133,9 @@ pub fn path_without_ports() -> String {
     format!("{}:{path}", data("no_ports").display())
 }
 
+/// The flags of `unshare` that give a test a machine of its own, as root.
+pub const NAMESPACES: &str = "--user --map-root-user --mount --net --pid --kill-child --mount-proc";
+
 /// Fails if this user may not mount in namespaces of their own, as on Ubuntu. `tests/all` then has such a test ignored.
 #[track_caller]
 pub fn require_user_namespaces() {

@@ -1,4 +1,4 @@
-//! What the releases have stored: journals, exports, an archive and a notice. `record` beside each set made them.
+//! What the releases have stored: journals, exports, an archive, a notice and what hosts keep. `record` beside each set made them.
 //!
 //! All of it opens. Only the unfinished runs of the current revision resume.
 
@@ -11,11 +11,13 @@ use quorate::journal::Journal;
 use serde_json::Value;
 
 use crate::journal::{Place, Told, remove_notices, stored_run};
-use crate::support::{Finish, data, files_below, path_with_program};
+use crate::support::{
+    Finish, NAMESPACES, PROGRAM, data, files_below, path_with_program, require_user_namespaces,
+};
 
 /// The releases whose runs cannot be replayed, with how many journals each has left.
 const OLDER: [(&str, usize); 4] = [("first", 1), ("second", 5), ("third", 8), ("fourth", 7)];
-const CURRENT: [(&str, usize); 2] = [("fifth", 6), ("sixth", 5)];
+const CURRENT: [(&str, usize); 3] = [("fifth", 6), ("sixth", 5), ("seventh", 5)];
 
 /// The folders of a release that have a journal, for `stored_run`.
 fn cases((release, count): (&str, usize)) -> Vec<String> {
@@ -210,6 +212,54 @@ fn resume_finishes_an_export_of_the_fifth_release() {
     fs::remove_dir_all(place.path("journal")).expect("it is there");
     resume(&place, case, &["--from", "run.json"]).ends(0);
     assert_eq!(place.read("log"), "done-a\ndone-b\n");
+}
+
+#[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
+fn changes_that_a_host_keeps_are_taken_back_or_finished() {
+    require_user_namespaces();
+    let kept = data("stored/seventh_release/kept");
+    let finished = fs::read_to_string(kept.join("finished.id")).expect("it is in the repository");
+    let by_id = format!("roll-back {}", finished.trim());
+    for (state, journal, command, files, orders) in [
+        ("finished", "journal", "roll-back", "before", "restart web\n"),
+        ("finished", "of-a-colleague", &by_id, "before", "restart web\n"),
+        // The service never read the new files.
+        ("killed", "journal", "roll-back", "before", ""),
+        // To quorate, an unpacked local file is another file.
+        (
+            "killed",
+            "journal",
+            "resume --accept-changes",
+            "after",
+            "restart web\n",
+        ),
+        (
+            "killed",
+            "of-a-colleague",
+            "run a.runbook",
+            "after",
+            "restart web\n",
+        ),
+    ] {
+        let folder = tempfile::tempdir().expect("there is a temporary folder");
+        let output = Command::new("unshare")
+            .args(NAMESPACES.split(' '))
+            .arg(kept.join("try"))
+            .args([PROGRAM, state])
+            .args(command.split(' '))
+            .env("QUORATE_JOURNAL", journal)
+            .current_dir(folder.path())
+            .finish();
+        Told(output).ends(0);
+        let read = |file: PathBuf| fs::read_to_string(file).expect("it is there");
+        assert_eq!(
+            read(folder.path().join("end")),
+            read(kept.join(files)),
+            "{state}: {command}"
+        );
+        assert_eq!(read(folder.path().join("log")), orders, "{state}: {command}");
+    }
 }
 
 /// The command that a refused `resume` offers instead.

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::pty::Terminal;
 use crate::support::{
-    PROGRAM, data, is_sampled, is_thinly_sampled, path_without_ports, require_user_namespaces,
+    NAMESPACES, PROGRAM, data, is_sampled, is_thinly_sampled, path_without_ports, require_user_namespaces,
 };
 
 const CHANGES: [&str; 4] = ["copy", "template", "command", "both"];
@@ -22,8 +22,6 @@ const PLACES: [&str; 3] = ["block", "verb", "loop"];
 const CUTS: [&str; 3] = ["before-restart", "check", "rollback"];
 /// What the operator does next: a resume, the same command, the same without the journal, or the same with the old source.
 const SEQUELS: [&str; 4] = ["resume", "again", "elsewhere", "reverted"];
-
-pub(super) const NAMESPACES: &str = "--user --map-root-user --mount --net --pid --kill-child --mount-proc";
 
 pub(super) const INVENTORY: &str = "name = 'change'\n[groups]\nweb = 'w[1-2]'\nquorate_lock = 'w1'\n\
     [nodes.w1]\nconnection = 'local'\nenvironment.HOST = 'w1'\n[nodes.w2]\nconnection = 'local'\nenvironment.HOST = 'w2'\n\

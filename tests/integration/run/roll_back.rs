@@ -5,8 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::change::{INVENTORY, NAMESPACES};
-use crate::support::{PROGRAM, data, is_full, path_without_ports, require_user_namespaces};
+use super::change::INVENTORY;
+use crate::support::{NAMESPACES, PROGRAM, data, is_full, path_without_ports, require_user_namespaces};
 
 #[derive(Debug, Clone, Copy)]
 struct Change {
