@@ -305,6 +305,33 @@ fn the_right_arrow_takes_what_was_meant() {
     prompt.leave();
 }
 
+/// The prompt logs in as soon as it opens, to draw its row.
+#[test]
+fn a_line_runs_although_it_interrupts_the_first_login() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = |name: &str| folder.path().join(name);
+    // The first question about the host gets no answer. No later one succeeds, so nothing is contacted.
+    let ssh = "#!/bin/sh\ncase $* in *slow) mkdir asked && echo >begun && exec tail -f /dev/null ;; esac\n\
+        echo broken-configuration >&2\nexit 255\n";
+    let set_up = r#"printf %s "$0" >ssh && chmod +x ssh && mkfifo begun"#;
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-c", set_up, ssh]).current_dir(folder.path());
+    assert!(shell.finish().status.success());
+    fs::write(path("hosts.ini"), "slow ansible_become=true\n").expect("a file in it");
+    let programs = format!("{}:/usr/bin:/bin", folder.path().display());
+    let words = ["repl", "-i", "hosts.ini"];
+    let mut terminal = Terminal::start((40, 200), folder.path(), &words, &[("PATH", &programs)]);
+    terminal.until("the prompt", |screen| screen.contains("hosts>"));
+    fs::read(path("begun")).expect("it is a pipe");
+    terminal.press("on slow, as root < probe \"uptime\" >\r");
+    terminal.wait("the statement's end", |terminal| {
+        let is_asking = terminal.cursor().1.trim_end().ends_with("hosts>");
+        is_asking && terminal.screen().contains("broken-configuration")
+    });
+    terminal.press("\u{4}");
+    assert_eq!(terminal.end().0, Some(0));
+}
+
 /// A command that goes on until there is a file.
 fn wait_for(name: &str) -> String {
     format!("until test -e {name}; do sleep 0.05; done")

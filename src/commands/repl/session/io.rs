@@ -190,6 +190,7 @@ impl SessionIo {
             ),
             Cluster::Real(transport, clock, steady) => {
                 let transport = &**transport;
+                transport.drop_unfinished_logins();
                 let lock = self
                     .lock
                     .open(HolderKind::Prompt, plan, options, transport, steady);
@@ -307,7 +308,10 @@ impl SessionIo {
     pub fn wait_for<T>(&self, work: impl Future<Output = T>) -> T {
         match &self.cluster {
             Cluster::Simulated(cluster, _) => cluster.block_on(work),
-            Cluster::Real(..) => self.runtime.block_on(work),
+            Cluster::Real(transport, ..) => {
+                transport.drop_unfinished_logins();
+                self.runtime.block_on(work)
+            }
         }
     }
 

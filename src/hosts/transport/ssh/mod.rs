@@ -181,6 +181,12 @@ impl SshTransport {
         jump_hosts::find_jump_hosts(&self.network.client, &targets).await
     }
 
+    /// A login advances only while somebody waits for it. One that interrupted work has left behind may hold a turn that
+    /// new work needs, such as that to ask for a passphrase, and its time limit runs on.
+    pub fn drop_unfinished_logins(&self) {
+        self.network.drop_unfinished_logins();
+    }
+
     /// A prompt may stay open for days, so it keeps no root shell between its statements.
     pub async fn close_root_shells(&self) {
         self.network.close_root_shells().await;

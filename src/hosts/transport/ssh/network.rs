@@ -172,6 +172,11 @@ impl Network {
         }
     }
 
+    pub fn drop_unfinished_logins(&self) {
+        let mut slots = self.slots.borrow_mut();
+        slots.retain(|_, slot| matches!(slot, Slot::Open(_)));
+    }
+
     pub async fn close_root_shells(&self) {
         let open = |slot: &Slot| match slot {
             Slot::Open(link) => Some(link.clone()),
