@@ -317,9 +317,10 @@ fn a_line_runs_although_it_interrupts_the_first_login() {
     let mut shell = std::process::Command::new("sh");
     shell.args(["-c", set_up, ssh]).current_dir(folder.path());
     assert!(shell.finish().status.success());
-    fs::write(path("hosts.ini"), "slow ansible_become=true\n").expect("a file in it");
+    let inventory = "name = 'hosts'\nbecome = true\n[groups]\nweb = 'slow'\n[services.shop]\non = 'web'\nworks = 'true'\n";
+    fs::write(path("cluster.toml"), inventory).expect("a file in it");
     let programs = format!("{}:/usr/bin:/bin", folder.path().display());
-    let words = ["repl", "-i", "hosts.ini"];
+    let words = ["repl", "-i", "cluster.toml"];
     let mut terminal = Terminal::start((40, 200), folder.path(), &words, &[("PATH", &programs)]);
     terminal.until("the prompt", |screen| screen.contains("hosts>"));
     fs::read(path("begun")).expect("it is a pipe");
