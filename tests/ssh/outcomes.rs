@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use quorate::transport::{Input, Listener, Tee};
+use quorate::transport::{Input, Listener, Request, Tee};
 use quorate::value::Secret;
 
 use crate::server::{Reach, Server, assert_begins, describe, request, settings};
@@ -184,6 +184,23 @@ fn a_host_that_dies_leaves_it_unknown() {
     for (way, reach) in both(&server) {
         assert_begins(way, &reach.run("127.0.0.1", DIE), "unknown: the connection ");
         assert_eq!(reach.run("127.0.0.1", "echo on"), r#"0 "on\n" """#, "by {way}");
+    }
+}
+
+#[test]
+fn output_that_closes_a_moment_late_is_complete() {
+    let server = Server::start("");
+    // To the client, this looks like a host that stalls for a second after the command.
+    let text = "eval \"timeout 1 tail -f /dev/null $(printf '\\46') echo x\"";
+    for (way, reach) in both(&server) {
+        // A command with input gets a channel of its own.
+        for input in [None, Some(Secret::new("unread").into())] {
+            let late = Request {
+                input,
+                ..request("127.0.0.1", text)
+            };
+            assert_eq!(describe(reach.carry_out(late)), r#"0 "x\n" """#, "by {way}");
+        }
     }
 }
 

@@ -327,9 +327,9 @@ fn output_that_is_still_open_passes_no_guard() {
 #[test]
 fn output_that_closes_late_does_not_affect_the_next_command() {
     let server = Server::start("");
-    // The first output closes while the run is waiting for it, and the second command outlasts that wait.
+    // The first output closes after the run has stopped waiting for it, while the second command is running.
     let script = r#"on 127.0.0.1 <
-        try < let early = probe "timeout 1 tail -f /dev/null & echo a" >
+        try < let early = probe "timeout 6 tail -f /dev/null & echo a" >
         require ((probe "timeout 2 tail -f /dev/null || echo b") is "b")
     >"#;
     let (code, said) = run_script(&server, "", script, &["--yes"]);

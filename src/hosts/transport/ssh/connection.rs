@@ -345,7 +345,7 @@ impl Connection {
                     }
                     (is_confirmed, drained) = (false, deadline);
                 }
-                until = (Instant::now() + DRAIN_TIME).min(drained);
+                until = (Instant::now() + reply.longest_silence()).min(drained);
             }
         }
         match reply.status {

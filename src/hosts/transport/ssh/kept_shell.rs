@@ -11,7 +11,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::failure::Lost;
-use super::reply::{DRAIN_TIME, LONGEST_DRAIN, Reply};
+use super::reply::{LONGEST_DRAIN, Reply};
 use super::text::{new_mark, write_end, write_kept_shell};
 use crate::library::write_start_test;
 use crate::transport::capture::MarkedCapture;
@@ -326,7 +326,11 @@ impl OpenShell {
         while !streams.have_ended() {
             // On a busy host, the readers of the pipes may be late. Their silence says nothing until they have caught up.
             let has_passed = streams.output.has_said("passed") && streams.errors.has_said("passed");
-            let pause = if has_passed { DRAIN_TIME } else { longest };
+            let pause = if has_passed {
+                reply.longest_silence()
+            } else {
+                longest
+            };
             let heard = timeout_at(deadline.min(Instant::now() + pause), self.session.listen()).await;
             if !heard.is_ok_and(|heard| streams.take(heard, reply).is_ok()) {
                 break;

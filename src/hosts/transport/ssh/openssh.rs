@@ -26,7 +26,7 @@ use super::connection::Limits;
 use super::failure::{Failure, Lost, while_busy};
 use super::kept_shell::{self, Heard, KeptShells, Question};
 use super::questions::{Dialogue, Questions, SOCKET_VARIABLE};
-use super::reply::{DRAIN_TIME, LONGEST_DRAIN, Reply};
+use super::reply::{LONGEST_DRAIN, Reply};
 use super::text::{new_mark, write_guarded};
 use crate::transport::capture::MarkedCapture;
 use crate::transport::input::Pieces;
@@ -215,6 +215,7 @@ impl Master {
             drop(stdin);
             std::future::pending::<()>().await;
         };
+        let silence = reply.longest_silence();
         let reading = async {
             futures_util::join!(
                 read_all(output, &mut reply.output, &progress),
@@ -225,7 +226,7 @@ impl Master {
         // status: so the streams come first.
         let ended = timeout_at(deadline, async {
             let (reading, feeding) = (pin!(reading), pin!(feeding));
-            let reading = pin!(progress.read(reading));
+            let reading = pin!(progress.read(reading, silence));
             let is_complete = match select(reading, feeding).await {
                 Either::Left((is_complete, _)) => is_complete,
                 Either::Right(((), _)) => false,
@@ -457,14 +458,14 @@ struct Progress {
 impl Progress {
     /// Reads until both streams have ended, or the command has and they are silent: what it left
     /// running in the background is nobody's business. Whether they were read to their ends.
-    async fn read(&self, mut reading: Pin<&mut impl Future<Output = ()>>) -> bool {
+    async fn read(&self, mut reading: Pin<&mut impl Future<Output = ()>>, silence: Duration) -> bool {
         if let Either::Left(_) = select(reading.as_mut(), pin!(self.end.notified())).await {
             return true;
         }
         let last = Instant::now() + LONGEST_DRAIN;
         loop {
             let before = self.seen.get();
-            if timeout(DRAIN_TIME, reading.as_mut()).await.is_ok() {
+            if timeout(silence, reading.as_mut()).await.is_ok() {
                 return true;
             }
             if self.seen.get() == before || Instant::now() >= last {

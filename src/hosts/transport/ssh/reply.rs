@@ -49,6 +49,17 @@ impl Reply {
         }
     }
 
+    /// How long the output must be silent after the command's end to count as left open.
+    ///
+    /// A busy machine or a lost packet is silent for a moment too, so a remark needs the longer wait.
+    pub fn longest_silence(&self) -> Duration {
+        if self.remark.is_empty() {
+            DRAIN_TIME
+        } else {
+            LONGEST_DRAIN
+        }
+    }
+
     /// Whether `sudo` refused; mostly it wants a password.
     pub fn is_refused_by_sudo(&self) -> bool {
         // sudo-rs has called itself by its own name up to 0.2.10.
