@@ -180,6 +180,11 @@ impl Replay {
         later.map(|(_, node)| node.clone()).collect()
     }
 
+    /// Whether the walk has left this place of the journal behind.
+    pub fn has_passed(&self, order: usize) -> bool {
+        self.next_answer().is_none_or(|next| next > order)
+    }
+
     /// The place of the next answer in the journal.
     fn next_answer(&self) -> Option<usize> {
         if self.is_live() {
@@ -515,7 +520,7 @@ impl Replay {
                 path,
                 result: StepResult::RunFailure(_),
                 ..
-            } => !self.past.has_end(path) && self.is_exhausted(),
+            } => self.past.end_of(path).is_none() && self.is_exhausted(),
             EventKind::Owes {
                 place,
                 debt,

@@ -36,7 +36,8 @@ pub struct RunHistory {
     exit_code: Option<u8>,
     /// Whether there is nothing more to forget.
     is_pruned: bool,
-    is_resumed: bool,
+    /// The places of its resumes in the journal.
+    resumptions: Vec<usize>,
     /// The names of the steps in paths, where the runbook was edited.
     pub step_names: StepNames,
     pub aftermath: Aftermath,
@@ -65,7 +66,18 @@ struct Mark {
 impl RunHistory {
     /// Whether time has passed in which people may have changed the cluster.
     pub fn is_resumed(&self) -> bool {
-        self.is_resumed
+        !self.resumptions.is_empty()
+    }
+
+    /// The place of the first resume that has come between the start of a body and its end.
+    pub(crate) fn interruption_of(&self, body: &StepPath) -> Option<usize> {
+        if !self.is_resumed() {
+            return None;
+        }
+        let began = self.rows.iter().find(|row| row.path.is_in(body))?.order;
+        let resumed = *self.resumptions.iter().find(|order| **order > began)?;
+        let has_ended_before = self.is_over(body) && self.end_of(body).is_some_and(|end| end < resumed);
+        (!has_ended_before).then_some(resumed)
     }
 
     pub fn is_on_finished_host(&self, path: &StepPath) -> bool {
@@ -129,7 +141,7 @@ impl RunHistory {
                 self.aftermath.without.extend(without);
                 self.forget_what_nothing_followed();
                 self.exit_code = None;
-                self.is_resumed = true;
+                self.resumptions.push(order);
                 self.aftermath.taken_out.push((order, NodeSet::default()));
             }
             Entry::Happened(record) => self.take_record(order, record),
@@ -169,11 +181,11 @@ impl RunHistory {
         self.over.contains(body)
     }
 
-    pub(super) fn has_end(&self, body: &StepPath) -> bool {
-        self.rows
-            .iter()
-            .rev()
-            .any(|row| matches!(row.what, What::BodyEnded(_)) && row.path == *body)
+    /// The place of the latest end of a body.
+    pub(super) fn end_of(&self, body: &StepPath) -> Option<usize> {
+        let mut rows = self.rows.iter();
+        let end = rows.rfind(|row| matches!(row.what, What::BodyEnded(_)) && row.path == *body)?;
+        Some(end.order)
     }
 
     /// Whether a host has begun a body of this step and not finished it.

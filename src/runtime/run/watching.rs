@@ -90,6 +90,10 @@ impl Run for Executor<'_> {
         self.is_history(context)
     }
 
+    fn was_interrupted(&self, context: &ExecutionContext) -> bool {
+        self.was_interrupted(context)
+    }
+
     fn is_repeated(&self, context: &ExecutionContext) -> bool {
         let past = self.resume.past();
         let mut begun_anew = past.into_iter().flat_map(|past| &past.aftermath.begun_anew);

@@ -32,7 +32,7 @@ use super::executor::Executor;
 use super::watch::BlockEnd;
 use crate::check::conventions::Hook;
 use crate::inventory::NodeName;
-use crate::journal::{RunFailureKind, RunHistory};
+use crate::journal::RunFailureKind;
 use crate::plan::{OnStep, Step};
 use crate::value::Value;
 
@@ -97,8 +97,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
     fn pass_unchanged(&self, cleanups: &Cleanups) {
         let (run, context) = (self.run, self.context);
         // An earlier attempt may have changed it.
-        let is_resumed = |it: &RunHistory| it.is_resumed() && it.has_reached(&context.path);
-        if run.resume.past().is_some_and(is_resumed) && !run.is_history(context) {
+        if run.was_interrupted(context) {
             return;
         }
         let is_check = |cleanup: &mut Cleanup| cleanup.hooks_in_block().contains(Hook::ChangingBlock);

@@ -37,6 +37,17 @@ impl Executor<'_> {
         !replay.is_live() && (past.is_over(&turn) || replay.has_changes_left(&turn))
     }
 
+    /// Whether the run has stopped in the middle of the current host's block, and has been resumed since. A replay gets the
+    /// answer that the run got at the same place, however often it was resumed later.
+    pub(in crate::run) fn was_interrupted(&self, context: &ExecutionContext) -> bool {
+        let Some((replay, past)) = self.resume.replay().zip(self.resume.past()) else {
+            return false;
+        };
+        let turn = context.path.bodies().next();
+        let interruption = turn.and_then(|turn| past.interruption_of(&turn));
+        interruption.is_some_and(|order| replay.has_passed(order))
+    }
+
     /// Whether a probe may be asked that the run may have left out. In history, only the journal can answer.
     pub(in crate::run) fn may_probe(
         &self,

@@ -34,8 +34,6 @@ pub(super) struct Turn {
     pub is_unchanged: bool,
     /// Whether its block does more than change files. It is set only where a verb may ask for it.
     pub activates: bool,
-    /// Whether an earlier attempt has begun the block of this host. It is set only where a verb may ask for it.
-    pub is_resumed: bool,
     /// The innermost block in which the runbook changes something on a host.
     pub changing_body: Option<StepPath>,
     /// Where the commands stand during which the current block watches its host.

@@ -70,11 +70,6 @@ impl Executor<'_> {
             included = self.left_hosts().begin_block(&inner, on, &node).await;
         }
         if !self.plan.inventory.installation.services.is_empty() || !on.checked_groups(self.plan).is_empty() {
-            // A rehearsal also replays a journal to begin in the middle of a run.
-            inner.turn.is_resumed |= self
-                .resume
-                .past()
-                .is_some_and(|it| it.is_resumed() && it.has_reached(&path));
             inner.turn.activates = on.activates(self.plan);
         }
         let watch = self.watch();

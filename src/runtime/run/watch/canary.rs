@@ -47,10 +47,11 @@ impl Watch<'_> {
             .all(|node| self.recall(node, |record| record.is_unchanged))
     }
 
-    fn has_passed_watch(&self, verb: &VerbDefinition) -> bool {
-        self.records()
-            .passes
-            .by_any(&Trial::Watch(verb.module.clone()), |_| true)
+    fn has_passed_watch(&self, context: &ExecutionContext, verb: &VerbDefinition) -> bool {
+        let passes = &self.records().passes;
+        let own = Trial::OwnWatch(verb.module.clone());
+        passes.by_any(&Trial::Watch(verb.module.clone()), |_| true)
+            || context.node().is_some_and(|node| passes.by(&own, node))
     }
 
     /// Whether a verb that checks a block is not for this host.
@@ -69,7 +70,7 @@ impl Watch<'_> {
         let is_unaffected = !context.turn.activates
             && program.is_declared(&verb.module)
             && context.hooks.contains(Hook::ChangingBlock);
-        is_unaffected || context.undo.is_some() || self.has_passed_watch(verb)
+        is_unaffected || context.undo.is_some() || self.has_passed_watch(context, verb)
     }
 
     pub fn note_passed(&self, context: &ExecutionContext, verb: &VerbDefinition, node: &NodeName) {
@@ -78,12 +79,14 @@ impl Watch<'_> {
         if program.is_check_verb(verb, Hook::FailingHost) && context.taken_out.is_empty() {
             self.record(node).was_failing = true;
         }
-        // Somebody may have rolled a resumed host back by hand.
-        if program.is_check_verb(verb, Hook::FirstReturn)
-            && !context.turn.is_resumed
-            && !self.has_passed_watch(verb)
-        {
-            self.records().passes.add(Trial::Watch(verb.module.clone()), node);
+        if program.is_check_verb(verb, Hook::FirstReturn) && !self.has_passed_watch(context, verb) {
+            let module = verb.module.clone();
+            let trial = if self.run.was_interrupted(context) {
+                Trial::OwnWatch(module)
+            } else {
+                Trial::Watch(module)
+            };
+            self.records().passes.add(trial, node);
         }
     }
 

@@ -21,6 +21,15 @@ pub(in crate::run) enum Trial {
     Commands,
     /// Since then, too: the `watch` of the declared service with this module.
     Watch(String),
+    /// The same after a resume in the middle of its block. Somebody may have rolled the host back by hand meanwhile, so this
+    /// proves nothing about the others.
+    OwnWatch(String),
+}
+
+impl Trial {
+    pub fn is_watch(&self) -> bool {
+        matches!(self, Trial::Watch(_) | Trial::OwnWatch(_))
+    }
 }
 
 /// Kept by trial, so that a question does not walk through the hosts that have passed nothing.
@@ -53,7 +62,7 @@ impl Passes {
     /// A host that has passed a `watch` has not passed it for a later change.
     pub fn forget_watches_of(&mut self, node: &NodeName) {
         let is_own = |trial: &Trial, hosts: &BTreeSet<NodeName>| {
-            matches!(trial, Trial::Watch(_)) && hosts.contains(node)
+            trial.is_watch() && hosts.contains(node)
         };
         if self.0.iter().any(|(trial, hosts)| is_own(trial, hosts)) {
             Rc::make_mut(&mut self.0).retain(|trial, hosts| !is_own(trial, hosts));

@@ -140,7 +140,7 @@ impl Records {
     /// Each outermost `on` has its own first host.
     pub fn begin_rollout(&mut self) {
         self.passes
-            .forget(|trial| matches!(trial, Trial::Commands | Trial::Login(_) | Trial::Watch(_)));
+            .forget(|trial| matches!(trial, Trial::Commands | Trial::Login(_)) || trial.is_watch());
         let marked = self.hosts.values_mut();
         for record in marked.filter(|record| record.was_failing || record.is_unchanged) {
             let record = Rc::make_mut(record);

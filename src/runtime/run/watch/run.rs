@@ -46,6 +46,8 @@ pub(in crate::run) trait Run: Waiter {
     fn is_replaying(&self) -> bool;
     /// Whether the journal shows that an earlier attempt has gone on from here.
     fn is_history(&self, context: &ExecutionContext) -> bool;
+    /// Whether the run has stopped in the middle of this host's block, and has been resumed since.
+    fn was_interrupted(&self, context: &ExecutionContext) -> bool;
     /// Whether an earlier attempt has failed in this block, or had to start it over.
     fn is_repeated(&self, context: &ExecutionContext) -> bool;
     /// Whether the command is `take-out` or `put-back`.
