@@ -221,12 +221,8 @@ impl<'a> RunLock<'a> {
             .take(&tell)
             .await
             .map_err(|refusal| self.failure_of(&refusal))?;
-        let (hosts, keep) = (
-            std::pin::pin!(self.hosts.take(&self.lock, self.changed.iter(), &tell)),
-            Box::pin(self.lock.keep()),
-        );
-        if let Either::Left((Err(refusal), keep)) = select(hosts, keep).await {
-            drop(keep);
+        let hosts = self.hosts.take(&self.lock, self.changed.iter(), &tell);
+        if let Err(refusal) = self.lock.keep_during(hosts).await {
             give_back(self, terminal).await;
             return Err(self.failure_of(&refusal));
         }
@@ -333,19 +329,8 @@ pub(crate) async fn run_under_lock<F: Future>(
         }
         return Err(failure);
     }
-    let ended = {
-        let beside = async {
-            let (run, keep) = (
-                std::pin::pin!(run),
-                std::pin::pin!(join(lock.lock.keep(), lock.hosts.keep(&lock.lock))),
-            );
-            match select(run, keep).await {
-                Either::Left((ended, _)) => ended,
-                Either::Right(((never, _), _)) => match never {},
-            }
-        };
-        run_with_signals(beside, signals, stop_requested, terminal).await
-    };
+    let work = run_with_signals(run, signals, stop_requested, terminal);
+    let ended = lock.hosts.keep_during(&lock.lock, work).await;
     give_back(lock, terminal).await;
     Ok(ended)
 }

@@ -37,6 +37,24 @@ pub fn seat_limit(lease: Duration) -> Duration {
     LEAST_LIMIT.max(lease / 6)
 }
 
+/// Polls `renewals` beside `work`, and then until the one that holds `turn` has ended. Dropping a renewal kills its program
+/// on the node, which may leave the folder that keeps everybody else from the lock.
+pub(super) async fn renew_during<T>(
+    work: impl Future<Output = T>,
+    turn: &Mutex<()>,
+    renewals: impl Future<Output = Infallible>,
+) -> T {
+    let work = async {
+        let outcome = work.await;
+        drop(turn.lock().await);
+        outcome
+    };
+    match select(Box::pin(work), Box::pin(renewals)).await {
+        Either::Left((outcome, _)) => outcome,
+        Either::Right((never, _)) => match never {},
+    }
+}
+
 /// Whether a line that a node printed is one of the lock's, and none of the runbook's.
 pub fn is_of_lock(line: &str) -> bool {
     line.starts_with(crate::library::LOCK_MARK)
@@ -192,8 +210,12 @@ impl<'a> MaintenanceLock<'a> {
         })
     }
 
-    /// Keeps the lock, for ever: to be polled beside what is done under it.
-    pub async fn keep(&self) -> Infallible {
+    /// Keeps the lock while `work` goes on.
+    pub async fn keep_during<T>(&self, work: impl Future<Output = T>) -> T {
+        renew_during(work, &self.turn, self.keep()).await
+    }
+
+    async fn keep(&self) -> Infallible {
         loop {
             self.clock.sleep(self.lease() / RENEWALS).await;
             let _turn = self.turn.lock().await;
@@ -398,21 +420,13 @@ impl<'a> MaintenanceLock<'a> {
 
     /// Whether what was seen lets the lock be taken; those from whom it is taken over.
     fn judge(&self, seen: &Survey) -> Result<Vec<Sighting>, LockError> {
-        let sightings = seen.sightings();
-        let has_majority = seen.answered() >= seen.majority();
-        let untaken = seen.answered() - sightings.iter().map(|one| one.seat_count).sum::<usize>();
-        let is_in_the_way = |one: &&Sighting| {
-            // Remains on a few seats, from a lock that was given back, block nobody.
-            let is_left = one.is_past() && one.holder.degraded.is_none();
-            !is_left || !has_majority || untaken < seen.majority()
-        };
-        let former: Vec<Sighting> = sightings.iter().filter(is_in_the_way).cloned().collect();
+        let former = seen.holders();
         if self.claim.take_over.is_none()
             && let Some(by) = former.iter().find(|one| !self.is_own(one))
         {
             return Err(self.held_by(by, seen));
         }
-        if !has_majority {
+        if seen.answered() < seen.majority() {
             if self.claim.degraded.is_none() {
                 return Err(self.no_majority(seen));
             }

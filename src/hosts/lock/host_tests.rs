@@ -1,12 +1,10 @@
 //! The records on hosts outside the set of the lock.
 
 use std::cell::{Cell, RefCell};
-use std::pin::pin;
 use std::process::Command;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use futures_util::future::{join, select};
 
 use super::tests::{LEASE, Place};
 use super::{HostLocks, LockError};
@@ -49,18 +47,14 @@ fn hold(count: usize, is_taken_over: bool) -> (usize, Result<(), LockError>) {
             .take(&lock, all.iter(), &|_| ())
             .await
             .expect("they are free");
-        let keep = pin!(join(lock.keep(), records.keep(&lock)));
-        let work = pin!(async {
+        let work = async {
             place.clock.sleep(Duration::from_secs(3600)).await;
             let commands = hosts.commands.get();
             hosts.is_taken_over.set(is_taken_over);
             place.clock.sleep(LEASE).await;
             (commands, records.take(&lock, all.iter().take(1), &|_| ()).await)
-        });
-        match select(work, keep).await {
-            futures_util::future::Either::Left((result, _)) => result,
-            futures_util::future::Either::Right(((never, _), _)) => match never {},
-        }
+        };
+        records.keep_during(&lock, work).await
     })
 }
 

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::time::Duration;
 
+use futures_util::lock::Mutex;
 use futures_util::stream::{self, StreamExt};
 
 use super::error::LockError;
-use super::held::{Claim, MaintenanceLock, PATIENCE, seat_limit};
+use super::held::{Claim, MaintenanceLock, PATIENCE, renew_during, seat_limit};
 use super::nodes::{lock_command, read_reply};
 use super::seat::{Action, Reply};
 use super::survey::Survey;
@@ -42,6 +43,8 @@ pub struct HostLocks<'a> {
     /// The hosts that have our record, or may have it.
     held: RefCell<NodeSet>,
     lost: RefCell<Option<LockError>>,
+    /// Held during each regular renewal.
+    turn: Mutex<()>,
 }
 
 impl<'a> HostLocks<'a> {
@@ -61,6 +64,7 @@ impl<'a> HostLocks<'a> {
             wanted: RefCell::default(),
             held: RefCell::default(),
             lost: RefCell::default(),
+            turn: Mutex::new(()),
         }
     }
 
@@ -163,10 +167,16 @@ impl<'a> HostLocks<'a> {
         contested
     }
 
-    /// Renews the records, and notices a take-over.
-    pub async fn keep(&self, lock: &MaintenanceLock<'_>) -> Infallible {
+    /// Renews the lock and the records while `work` goes on, and notices a take-over.
+    pub async fn keep_during<T>(&self, lock: &MaintenanceLock<'_>, work: impl Future<Output = T>) -> T {
+        let work = renew_during(work, &self.turn, self.keep(lock));
+        lock.keep_during(work).await
+    }
+
+    async fn keep(&self, lock: &MaintenanceLock<'_>) -> Infallible {
         loop {
             self.clock.sleep(self.claim.holder.lease / 3).await;
+            let _turn = self.turn.lock().await;
             let due = |(host, it): (&NodeName, &Renewal)| (it.due <= self.clock.now()).then(|| host.clone());
             let hosts = self.wanted.borrow().iter().filter_map(due).collect();
             self.renew(lock, &hosts).await;

@@ -24,17 +24,24 @@ impl Sighting {
         }
     }
 
-    /// The holder in a part of a sentence: `root@a has it for replace-disk (run X) since then, because: why`.
+    /// The holder in a part of a sentence: `root@a holds it for replace-disk (run X) since then, because: why`.
     pub fn describe(&self) -> String {
         let holder = &self.holder;
         let why = match &holder.reason {
             Some(reason) => format!(", because: {reason}"),
             None => String::new(),
         };
-        format!(
-            "{} holds it for {} (run {}) since {}{why}",
-            holder.owner, holder.runbook, holder.run, holder.since
-        )
+        let Holder {
+            owner,
+            runbook,
+            run,
+            since,
+            ..
+        } = holder;
+        if self.is_past() {
+            return format!("{owner} took it for {runbook} (run {run}) at {since}{why}");
+        }
+        format!("{owner} holds it for {runbook} (run {run}) since {since}{why}")
     }
 }
 
@@ -104,6 +111,16 @@ impl Survey {
         found.sort_by_key(|sighting| std::cmp::Reverse(sighting.seat_count));
         found
     }
+
+    /// Those of them who keep others from the lock. What a host has kept while the lock was given back keeps nobody.
+    pub fn holders(&self) -> Vec<Sighting> {
+        let mut sightings = self.sightings();
+        let taken: usize = sightings.iter().map(|sighting| sighting.seat_count).sum();
+        if self.answered() - taken >= self.majority() {
+            sightings.retain(|sighting| !sighting.is_past() || sighting.holder.degraded.is_some());
+        }
+        sightings
+    }
 }
 
 /// Who holds a lock now, without touching it. Fails if too few seats answer to be sure that it is free.
@@ -114,7 +131,7 @@ pub async fn find_holder(seats: &dyn Seats) -> Result<Option<Sighting>, String> 
         replies: futures_util::future::join_all(replies).await,
         names,
     };
-    match survey.sightings().into_iter().next() {
+    match survey.holders().into_iter().next() {
         None if survey.answered() < survey.majority() => Err(format!(
             "{} of {} lock nodes answered",
             survey.answered(),

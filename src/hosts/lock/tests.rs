@@ -8,7 +8,7 @@ use futures_util::future::{Either, join, select};
 
 use super::held::Taken;
 use super::seat::{Action, Age, Reply, Seats};
-use super::{Claim, FencedTransport, Holder, HolderKind, LockError, MaintenanceLock, Sighting};
+use super::{Claim, FencedTransport, Holder, HolderKind, LockError, MaintenanceLock, Sighting, find_holder};
 use crate::simulator::{Shape, SimulatedCluster, VirtualClock};
 use crate::transport::{Clock, Outcome, Purpose, Request, Transport, TransportError};
 use crate::value::CommandLine;
@@ -109,14 +109,17 @@ impl Place {
         }
     }
 
-    pub(super) fn lock(&self, run: &str, change: impl FnOnce(&mut Claim)) -> MaintenanceLock<'_> {
-        let seats = MemorySeats {
+    fn seats(&self) -> MemorySeats {
+        MemorySeats {
             clock: self.clock.clone(),
             written: Rc::clone(&self.written),
             up: Rc::clone(&self.up),
             slow: Rc::clone(&self.slow),
             full: Rc::clone(&self.full),
-        };
+        }
+    }
+
+    pub(super) fn lock(&self, run: &str, change: impl FnOnce(&mut Claim)) -> MaintenanceLock<'_> {
         let mut claim = Claim {
             cluster: "pcs1".to_owned(),
             holder: Holder {
@@ -137,7 +140,7 @@ impl Place {
             is_sole: false,
         };
         change(&mut claim);
-        MaintenanceLock::new(Box::new(seats), &self.clock, claim)
+        MaintenanceLock::new(Box::new(self.seats()), &self.clock, claim)
     }
 
     fn switch(&self, seats: std::ops::Range<usize>, is_up: bool) {
@@ -386,13 +389,36 @@ fn a_lock_is_kept_while_its_holder_lives() {
     let lock = place.lock("a", |_| ());
     place.take(&lock).expect("it is free");
     let time = place.clock.sleep(LEASE * 10);
-    place.block_on(async {
-        let (keep, time) = (std::pin::pin!(lock.keep()), std::pin::pin!(time));
-        assert!(matches!(select(keep, time).await, Either::Right(_)));
-    });
+    place.block_on(lock.keep_during(time));
     let refusal = place.take(&place.lock("b", |_| ())).expect_err("it is held");
     assert!(refusal.to_string().contains(", renewed "), "{refusal}");
     place.block_on(lock.confirm()).expect("it is held");
+}
+
+#[test]
+fn work_that_ends_during_a_renewal_waits_for_it() {
+    let place = Place::new(3);
+    let lock = place.lock("a", |_| ());
+    place.take(&lock).expect("it is free");
+    let renewal_begins = place.clock.now() + LEASE / 3;
+    let work = place.clock.sleep(LEASE / 3 + Duration::from_millis(1));
+    place.block_on(lock.keep_during(work));
+    for seat in place.written.borrow().iter() {
+        assert!(seat.as_ref().is_some_and(|(_, since)| *since > renewal_begins));
+    }
+}
+
+#[test]
+fn only_an_expired_lock_that_blocks_others_has_a_holder() {
+    for (seats_left, has_holder) in [(1, false), (2, true)] {
+        let place = Place::new(3);
+        place.take(&place.lock("a", |_| ())).expect("it is free");
+        place.written.borrow_mut()[seats_left..].fill(None);
+        place.pass(LEASE * 2);
+        let holder = place.block_on(find_holder(&place.seats())).expect("all answer");
+        assert_eq!(holder.is_some(), has_holder);
+        assert_eq!(place.take(&place.lock("b", |_| ())).is_err(), has_holder);
+    }
 }
 
 /// A cluster that counts what is done to it.
