@@ -50,6 +50,18 @@ pub fn only_looks(text: &str) -> bool {
         && super::find_unseen_statements(&reading, "", &[]).is_none()
 }
 
+/// Whether a program is known to change nothing if it gets these words.
+pub(super) fn call_looks(words: &[&str]) -> bool {
+    let arguments: Vec<Argument> = words
+        .iter()
+        .map(|word| Argument {
+            text: (*word).to_owned(),
+            is_single: true,
+        })
+        .collect();
+    table::looks(&arguments)
+}
+
 /// Whether a word names a program of which anything is known.
 pub fn is_known_program(word: &str) -> bool {
     let name = own_name(word);
@@ -77,7 +89,7 @@ const SETTINGS: &str = "COLUMNS ETCDCTL_API LANG LANGUAGE LC_ALL LC_COLLATE LC_C
     NO_COLOR PGDATABASE PGHOST PGPORT PGUSER SYSTEMD_COLORS TZ";
 
 /// Whether a variable may be set: `PATH` or `TAR_OPTIONS` would change what a program does.
-fn may_set(name: &str) -> bool {
+pub(super) fn may_set(name: &str) -> bool {
     static OWN: LazyRegex = LazyRegex::new("^(?:[a-z][a-z0-9_]*|[A-Z])$");
     lists(SETTINGS, name) || (OWN.is_match(name) && name != "path")
 }

@@ -24,6 +24,7 @@ mod power;
 mod programs;
 mod read;
 mod removal;
+mod repetition;
 mod sending;
 mod services;
 mod statuses;
@@ -46,8 +47,8 @@ pub(crate) use letters::LookAlike;
 pub use looking::{is_complete, is_known_program, only_looks};
 pub(crate) use losses::{LossKind, find_losses, is_complaint, take_place};
 pub use losses::{is_one_command, take_warnings};
-pub use named_order::{NamedOrder, others_only_look, outlasts_rollback};
-pub use orders::{Order, OrderKind, read_orders};
+pub use named_order::{NamedOrder, outlasts_rollback};
+pub use orders::{Order, OrderKind, others_only_look, read_orders};
 pub use pipes::{PartRule, has_checked_pipe};
 pub(crate) use position::place_values;
 pub(crate) use posix_pattern::write_posix_pattern;
@@ -85,6 +86,10 @@ pub(crate) type Word = Vec<String>;
 pub struct Simple {
     /// Its name and what it is given; empty where a whole block is redirected.
     pub words: Vec<Word>,
+    /// The assignments before its name.
+    pub(crate) settings: Vec<Setting>,
+    /// The command that carries it out, such as `sudo` or `sh -c`, by its place among all.
+    pub(crate) carrier: Option<usize>,
     /// The files that its output goes to.
     pub(crate) writes: Vec<Word>,
     /// The commands whose output it is given, as input or as words, by their place among all.
@@ -100,6 +105,13 @@ pub struct Simple {
     pub at: Range<usize>,
 }
 
+/// A variable that is set for one command.
+#[derive(Debug, Clone)]
+pub(crate) struct Setting {
+    pub name: String,
+    pub value: String,
+}
+
 /// How a command is reached.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Manner {
@@ -108,6 +120,8 @@ pub struct Manner {
     pub(crate) is_detached: bool,
     /// Whether the text may succeed without it.
     pub(crate) is_conditional: bool,
+    /// Whether another command may run in its place: it stands beside `||`, or in one of several branches.
+    pub(crate) is_alternative: bool,
 }
 
 /// What a command text is made of.

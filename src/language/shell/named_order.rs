@@ -2,8 +2,11 @@
 
 use std::fmt;
 
-use super::orders::{Order, OrderKind, read_orders, without_orders};
-use super::{only_looks, own_name};
+use super::orders::{Order, OrderKind, others_only_look, read_orders};
+use super::own_name;
+
+/// Options that change nothing about what a service does.
+const NEEDLESS: [&str; 6] = ["-q", "--quiet", "--now", "--no-ask-password", "--no-block", "--no-pager"];
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct NamedOrder {
@@ -20,18 +23,16 @@ impl NamedOrder {
 
     /// `None` if the names would not say all, as for `docker compose -f FILE restart`. A stop counts as a restart.
     pub fn of(order: &Order, as_root: bool) -> Option<NamedOrder> {
-        let without_sudo = order.again.strip_prefix("sudo ");
-        let words: Vec<&str> = without_sudo.unwrap_or(&order.again).split(' ').collect();
         let named = NamedOrder {
             is_reload: order.kind == OrderKind::Reload,
-            manager: own_name(words.first()?).to_owned(),
-            as_root: as_root || without_sudo.is_some(),
+            manager: own_name(order.words.first()?).to_owned(),
+            as_root: as_root || order.has_sudo,
             units: order.units.clone(),
         };
-        let needed = words
-            .iter()
-            .filter(|word| !["-q", "--quiet", "--now"].contains(word));
-        (named.command()?.split(' ').count() == needed.count()).then_some(named)
+        let words = order.words.iter();
+        let needed = words.filter(|word| !NEEDLESS.contains(&word.as_str()));
+        let says_all = named.command()?.split(' ').count() == needed.count();
+        (says_all && named.units.iter().all(|unit| is_plain(unit))).then_some(named)
     }
 
     /// Reads what `Display` writes.
@@ -40,12 +41,6 @@ impl NamedOrder {
         let [kind @ ("reload" | "restart"), manager, account, units @ ..] = &words[..] else {
             return None;
         };
-        let is_plain = |unit: &&str| {
-            unit.starts_with(|first: char| first.is_ascii_alphanumeric())
-                && unit
-                    .chars()
-                    .all(|letter| letter.is_ascii_alphanumeric() || "-_.@:/".contains(letter))
-        };
         let named = NamedOrder {
             is_reload: *kind == "reload",
             manager: (*manager).to_owned(),
@@ -53,7 +48,7 @@ impl NamedOrder {
             units: units.iter().map(|unit| (*unit).to_owned()).collect(),
         };
         let is_known = named.manager == Self::STATEMENT || named.command().is_some();
-        (is_known && units.iter().all(is_plain)).then_some(named)
+        (is_known && units.iter().all(|unit| is_plain(unit))).then_some(named)
     }
 
     pub fn action(&self) -> &'static str {
@@ -89,9 +84,10 @@ impl fmt::Display for NamedOrder {
     }
 }
 
-/// Whether a command is known only to look, apart from its orders to services: `nginx -t && systemctl reload nginx`.
-pub fn others_only_look(command: &str) -> bool {
-    only_looks(command) || without_orders(command).is_some_and(|rest| rest.is_empty() || only_looks(&rest))
+fn is_plain(unit: &str) -> bool {
+    let mut letters = unit.chars();
+    unit.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && letters.all(|letter| letter.is_ascii_alphanumeric() || "-_.@:/".contains(letter))
 }
 
 /// Whether a command may have an effect that `quorate roll-back` neither takes back nor repeats.
@@ -116,7 +112,18 @@ mod tests {
             ("test -d /srv && nginx -s reload", Some("nginx -s reload")),
             ("service app reload", Some("service app reload")),
             ("docker restart web", Some("docker restart web")),
+            (
+                "LC_ALL=C sudo -n timeout 9 systemctl restart 'app' 2>&1 || exit 1",
+                Some("systemctl restart app"),
+            ),
+            (
+                "sudo sh -c 'test -d /srv && systemctl reload app'",
+                Some("systemctl reload app"),
+            ),
             ("docker compose restart web", None),
+            ("sudo -u app docker restart web", None),
+            ("DOCKER_HOST=ssh://other docker restart web", None),
+            ("systemctl restart 'php*'", None),
             ("systemctl --user restart app", None),
             ("./migrate", None),
         ];

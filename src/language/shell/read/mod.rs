@@ -21,7 +21,7 @@ use self::wrappers::{hidden_programs, runs_arguments};
 use super::behind::{WrappedCommand, behind, logs_in, own_name};
 use super::letters::LookAlike;
 use super::plain::plain_words;
-use super::{CommandText, Manner, NODE, Reading, Simple, UNKNOWN, Word, is_mark};
+use super::{CommandText, Manner, NODE, Reading, Setting, Simple, UNKNOWN, Word, is_mark};
 
 /// How deep texts may stand in texts, as in `sh -c "su -c '…'"`.
 const DEEPEST: usize = 8;
@@ -52,6 +52,7 @@ pub fn read_command(text: &CommandText) -> Reading {
         reread_values: Vec::new(),
         functions: Vec::new(),
         host: None,
+        carrier: None,
         manner: Manner::default(),
         within: None,
         depth: 0,
@@ -136,6 +137,8 @@ struct Reader<'t> {
     /// Each function, and whether it may run its arguments.
     functions: Vec<(String, bool)>,
     host: Option<Rc<str>>,
+    /// The command whose words or text are read.
+    carrier: Option<usize>,
     manner: Manner,
     /// Where the command stands whose text is read; none in the text itself.
     within: Option<Range<usize>>,
@@ -157,9 +160,10 @@ impl Reader<'_> {
         let at = self.within.clone().unwrap_or(at);
         let (mut own, outer) = (fed_by.to_vec(), self.manner);
         self.manner.is_detached |= matches!(statement.terminator, Some(StmtTerminator::Background(_)));
+        let mut settings = Vec::new();
         let mut words = match &statement.command {
             Command::Simple(simple) => {
-                self.assignments(&simple.assignments, source);
+                settings = self.assignments(&simple.assignments, source);
                 let mut words = vec![self.word(&simple.name, source, &mut own)];
                 words.extend(simple.args.iter().map(|word| self.word(word, source, &mut own)));
                 words
@@ -175,6 +179,7 @@ impl Reader<'_> {
             }
             Command::Binary(binary) => {
                 let first = self.commands.len();
+                self.manner.is_alternative |= matches!(binary.op, BinaryOp::Or);
                 self.statement(&binary.left, source, fed_by);
                 if matches!(binary.op, BinaryOp::Pipe | BinaryOp::PipeAll) {
                     own.extend(first..self.commands.len());
@@ -198,6 +203,7 @@ impl Reader<'_> {
                     compound,
                     CompoundCommand::Subshell(_) | CompoundCommand::BraceGroup(_)
                 );
+                self.manner.is_alternative |= has_several_branches(compound);
                 self.compound(compound, source, fed_by);
                 Vec::new()
             }
@@ -227,7 +233,9 @@ impl Reader<'_> {
         // An assignment alone has a name of no letters.
         let is_empty = words.first().is_none_or(|name| name.iter().all(String::is_empty));
         if !(is_empty && writes.is_empty()) {
+            let index = self.commands.len();
             self.add(if is_empty { Vec::new() } else { words }, writes, own, &input, at);
+            self.commands[index].settings = settings;
         }
         self.manner = outer;
     }
@@ -309,7 +317,8 @@ impl Reader<'_> {
         words
     }
 
-    fn assignments(&mut self, assignments: &[Assignment], source: &str) {
+    fn assignments(&mut self, assignments: &[Assignment], source: &str) -> Vec<Setting> {
+        let mut settings = Vec::new();
         for assignment in assignments {
             if let AssignmentValue::Scalar(word) = &assignment.value {
                 let mut fed_by = Vec::new();
@@ -322,8 +331,16 @@ impl Reader<'_> {
                     known.push_str(&texts[0]);
                 }
                 self.learn(name, &texts, &fed_by);
+                settings.push(Setting {
+                    name: name.to_owned(),
+                    value: match &texts[..] {
+                        [only] => only.clone(),
+                        _ => UNKNOWN.to_string(),
+                    },
+                });
             }
         }
+        settings
     }
 
     /// Whatever a variable is set to somewhere, it may be everywhere. A long script sets some names again and again, so
@@ -429,6 +446,8 @@ impl Reader<'_> {
         }
         let simple = Simple {
             words,
+            settings: Vec::new(),
+            carrier: self.carrier,
             writes,
             fed_by: fed_by.clone(),
             input: input.to_vec(),
@@ -443,6 +462,7 @@ impl Reader<'_> {
             let folder = folder[0].as_str();
             self.folder = (folder.starts_with('/') && !folder.contains(is_mark)).then(|| folder.into());
         }
+        let outer_carrier = self.carrier.replace(self.commands.len());
         self.commands.push(simple);
         for behind in behind {
             match behind {
@@ -479,6 +499,7 @@ impl Reader<'_> {
                 }
             }
         }
+        self.carrier = outer_carrier;
         self.manner = outer;
     }
 
@@ -515,6 +536,14 @@ impl Reader<'_> {
         });
         let words = words.collect();
         self.add(words, Vec::new(), fed_by.to_vec(), &[], at);
+    }
+}
+
+fn has_several_branches(compound: &CompoundCommand) -> bool {
+    match compound {
+        CompoundCommand::If(branch) => branch.else_branch.is_some() || !branch.elif_branches.is_empty(),
+        CompoundCommand::Case(_) => true,
+        _ => false,
     }
 }
 

@@ -179,8 +179,13 @@ impl HostChange<'_, '_> {
         } else if units.is_empty() || !target.names_all() {
             units = vec![target.name()];
         }
-        let again = target.full_key();
-        Order { kind, units, again }
+        Order {
+            kind,
+            units,
+            again: target.full_key(),
+            has_sudo: false,
+            words: Vec::new(),
+        }
     }
 }
 

@@ -102,15 +102,13 @@ impl HostChange<'_, '_> {
         if reload.order.kind != OrderKind::Reload || units.is_empty() || !units.iter().all(has_run) {
             return None;
         }
-        let sudo = if reload.order.again.starts_with("sudo ") {
-            "sudo "
-        } else {
-            ""
-        };
+        let sudo = if reload.order.has_sudo { "sudo " } else { "" };
+        let names: Vec<_> = units.iter().map(|unit| quote(unit)).collect();
         let order = Order {
             kind: OrderKind::Restart,
-            units: units.clone(),
-            again: format!("{sudo}systemctl restart {}", units.join(" ")),
+            again: format!("{sudo}systemctl restart {}", names.join(" ")),
+            words: Vec::new(),
+            ..reload.order.clone()
         };
         Some(Activation {
             order,
