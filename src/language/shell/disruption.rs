@@ -2,6 +2,7 @@
 
 use super::acting::{changes_something, has_unknown_order};
 use super::clients::{ClientEffect, client_effect};
+use super::looking::call_looks;
 use super::{
     ClientRule, Reading, Simple, WrappedCommand, behind, is_harmless, is_mark, managed, operands, own_name,
 };
@@ -89,6 +90,7 @@ pub(super) fn opacity_of<'r>(commands: impl Iterator<Item = &'r Simple>, clients
                 None if is_wrapper || is_harmless(words) || FILE_TOOLS.split(' ').any(|it| it == name) => {
                     Opacity::Plain
                 }
+                None if call_looks(words) => Opacity::Plain,
                 None if super::acting::is_known(name) || HOST_TOOLS.split(' ').any(|it| it == name) => {
                     Opacity::Known
                 }

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use super::EventKind;
+use crate::shell::only_looks;
 use crate::transport::StepPath;
 
 #[derive(Debug, Default)]
@@ -14,7 +15,9 @@ pub struct LeftChanges {
 impl LeftChanges {
     pub fn take<S>(&mut self, what: &EventKind<S>) {
         let changed = match what {
-            EventKind::StepStarted { place, .. } if place.path.keyword() != "probe" => &place.path,
+            EventKind::StepStarted { place, command, .. } if self.is_news(&place.path, command.as_deref()) => {
+                &place.path
+            }
             EventKind::Answered { place, .. } if place.path.keyword() == "manual" => &place.path,
             EventKind::NodeEnded {
                 path,
@@ -27,6 +30,12 @@ impl LeftChanges {
             _ => return,
         };
         self.blocks.insert(changed.bodies().next().unwrap_or_default());
+    }
+
+    /// Whether a step may be the first change of its block.
+    fn is_news(&self, step: &StepPath, command: Option<&str>) -> bool {
+        let block = step.bodies().next().unwrap_or_default();
+        step.keyword() != "probe" && !self.blocks.contains(&block) && !command.is_some_and(only_looks)
     }
 
     pub fn are_left(&self) -> bool {
