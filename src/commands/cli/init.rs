@@ -46,7 +46,7 @@ pub(super) fn write_inventory(flags: &InitFlags) -> Result<Exit, Stop> {
     let found = project.discover(&flags.system, file, &flags.ssh.connection(false))?;
     if found.unreachable.len() < project.inventory().nodes().count() {
         let hosts = flags.inventory.as_ref().map(|other| seen_from(file, other));
-        let text = found.to_inventory(&name, hosts.as_deref());
+        let text = found.to_inventory(&name, project.inventory(), hosts.as_deref());
         match found.summary().join("; ").as_str() {
             "" => say(
                 "found no supported system; you can still use the runbook `systemd-rolling-restart`, which works with any systemd unit\n",

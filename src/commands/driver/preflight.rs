@@ -14,7 +14,7 @@ use crate::evaluate::{Reply, error_summary};
 use crate::inventory::{NodeName, NodeSet, SecretSource};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::library::{SERVER_UNIT_PROGRAM, UnitState};
-use crate::plan::{DEFAULT_FAN_OUT, Forecast, INSTALLATION, Plan, PlannedChange, ServiceTarget, forecast};
+use crate::plan::{DEFAULT_FAN_OUT, Forecast, INSTALLATION, Plan, PlannedChange, ServiceTarget, UnlistedService, forecast};
 use crate::run::{Inspector, Overrides, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
@@ -68,6 +68,7 @@ pub(super) async fn check_installation(
     work.changes
         .retain(|change| is_checked(&change.node) && !is_suggested(change));
     work.root_commands.retain(|(node, _)| is_checked(node));
+    work.unlisted.retain(|unlisted| is_checked(&unlisted.node));
     let faults: Vec<String> = find_faults(plan, &work, transport)
         .await
         .iter()
@@ -84,26 +85,25 @@ pub(super) async fn check_installation(
 
 /// What would keep this work from being done. Nodes that do not answer are left to the guards.
 pub(super) async fn find_faults(plan: &Plan, work: &Forecast, transport: &SshTransport) -> Vec<Fault> {
-    let mut by_node: BTreeMap<&NodeName, (Vec<&PlannedChange>, Vec<CommandLine>)> = BTreeMap::new();
+    let mut by_node: BTreeMap<&NodeName, NodeWork<'_>> = BTreeMap::new();
     for change in &work.changes {
-        by_node.entry(&change.node).or_default().0.push(change);
+        by_node.entry(&change.node).or_default().changes.push(change);
     }
     for (node, command) in &work.root_commands {
-        by_node.entry(node).or_default().1.push(command.clone());
+        by_node.entry(node).or_default().root_commands.push(command.clone());
+    }
+    for unlisted in &work.unlisted {
+        by_node.entry(&unlisted.node).or_default().unlisted.push(unlisted);
     }
     let found: Vec<_> = Inspector::with(plan, transport, &SystemClock::new(), async |inspector| {
-        let checks = by_node.into_iter().map(async |(node, (changes, commands))| {
-            (
+        let checks = by_node.into_iter().map(async |(node, work)| {
+            let check = NodeCheck {
+                plan,
+                inspector,
+                transport,
                 node,
-                NodeCheck {
-                    plan,
-                    inspector,
-                    transport,
-                    node,
-                }
-                .run(&changes, commands)
-                .await,
-            )
+            };
+            (node, check.run(work).await)
         });
         stream::iter(checks).buffered(DEFAULT_FAN_OUT).collect().await
     })
@@ -118,6 +118,14 @@ pub(super) async fn find_faults(plan: &Plan, work: &Forecast, transport: &SshTra
         .into_iter()
         .map(|(message, nodes)| Fault { nodes, message })
         .collect()
+}
+
+/// The part of a forecast that is about one node.
+#[derive(Default)]
+struct NodeWork<'f> {
+    changes: Vec<&'f PlannedChange>,
+    root_commands: Vec<CommandLine>,
+    unlisted: Vec<&'f UnlistedService>,
 }
 
 enum Privileges {
@@ -135,15 +143,22 @@ struct NodeCheck<'a, 'w> {
 }
 
 impl NodeCheck<'_, '_> {
-    async fn run(&self, changes: &[&PlannedChange], root_commands: Vec<CommandLine>) -> BTreeSet<String> {
+    async fn run(&self, work: NodeWork<'_>) -> BTreeSet<String> {
         let mut faults = BTreeSet::new();
-        match self.check_privileges(changes, root_commands).await {
+        match self.check_privileges(&work.changes, work.root_commands).await {
             Privileges::Silent => return faults,
             Privileges::Lacking(fault) => return BTreeSet::from([fault]),
             Privileges::Enough => {}
         }
-        let (mut services, mut modules) = (BTreeSet::new(), BTreeSet::new());
-        for change in changes {
+        for unlisted in work.unlisted {
+            let reply = self.inspector.probe(self.node, unlisted.question(), false).await;
+            if matches!(reply, Reply::Ran { status: 0, .. }) {
+                faults.insert(unlisted.describe());
+            }
+        }
+        let mut services = BTreeSet::new();
+        let mut modules = BTreeSet::new();
+        for change in work.changes {
             // The runbook may install what it only starts.
             let Some((target, _)) = change
                 .service

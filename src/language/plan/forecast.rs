@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::describe_step;
 use super::resolve::{Command, Part, Resolver, Scope, When, for_each_part};
 use super::unit_owners::bypass_by_unit;
+use super::unlisted::{UnlistedService, find_unlisted};
 use super::watched::{POOLS, watched_groups};
 use super::{NodeLimit, OnStep, Plan, ServiceTarget, Step, StepId, StepKind, service_key, steps_within};
 use crate::check::Origin;
@@ -33,6 +34,8 @@ pub struct Forecast {
     pub shutdowns: Vec<Shutdown>,
     /// The nodes that may get a change.
     pub changed: NodeSet,
+    /// The restarts that would be passed over on hosts whose paths may change.
+    pub unlisted: Vec<UnlistedService>,
 }
 
 /// A step that certainly takes a machine down.
@@ -157,9 +160,14 @@ impl Plan {
 pub fn forecast(plan: &Plan, limit: Option<&NodeSet>) -> Forecast {
     let plan = &*plan.under_limit(limit);
     let limit = NodeLimit::new(plan, limit);
-    let steps = Resolver::new(plan, &limit, Rc::default()).runbook(&[], Groups::default());
+    let resolver = Resolver::new(plan, &limit, Rc::default());
+    let steps = resolver.runbook(&[], Groups::default());
+    let mut found = Forecast {
+        unlisted: find_unlisted(&resolver, &steps),
+        ..Forecast::default()
+    };
     // Most nodes get the same commands, so each is parsed once.
-    let (mut found, mut power_commands) = (Forecast::default(), HashMap::new());
+    let mut power_commands = HashMap::new();
     for_each_part(&steps, &mut |resolved, part| {
         let (step, scope) = (resolved.step, &resolved.scope);
         if let (Part::Command(Command { acts: true, .. }), Some(node)) = (part, scope.node()) {

@@ -20,6 +20,7 @@ mod service_target;
 mod step;
 mod take_out;
 mod unit_owners;
+mod unlisted;
 mod watched;
 
 pub use build::{build_outline, build_plan, lay_out_plan};
@@ -36,3 +37,4 @@ pub use step::Plan;
 pub use step::{Hooks, OnStep, REBOOT_EVERY, SHORTEST_SECRET, Step, StepId, StepKind, steps_within};
 pub use take_out::{is_take_out, leaving_verbs};
 pub use unit_owners::{INSTALLATION, bypass_by_unit};
+pub use unlisted::UnlistedService;

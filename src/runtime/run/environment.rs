@@ -75,6 +75,11 @@ impl RunEnvironment {
             .any(|record| record.has_commit)
     }
 
+    pub(super) fn has_changed_paths(&self, node: &NodeName) -> bool {
+        let records = self.host_records.borrow();
+        records.get(node).is_some_and(|record| !record.accounts.is_empty())
+    }
+
     /// The limit of a wait whose condition must hold for so long.
     pub fn limit_wait(&self, limit: Duration, holding: Duration) -> Duration {
         self.patience.map_or(limit, |it| limit.min(it + holding))

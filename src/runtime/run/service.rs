@@ -11,7 +11,7 @@ use crate::inventory::NodeName;
 use crate::journal::{EventKind, RunFailureKind};
 use crate::library::UnitState;
 use crate::messages;
-use crate::plan::{Hooks, INSTALLATION, ServiceTarget, bypass_by_unit, order_services};
+use crate::plan::{Hooks, INSTALLATION, ServiceTarget, UnlistedService, bypass_by_unit, order_services};
 use crate::syntax::{Arguments, ServiceAction, ServiceCall, Template};
 use crate::value::{CommandKind, CommandLine, Privilege, Value};
 
@@ -40,6 +40,9 @@ impl<'w> Services<'_, 'w> {
         let node = self.run.current_node(context)?.clone();
         let action = call.action.node;
         let target = self.service_targets(context, action, &call.arguments).await?;
+        for one in &target {
+            self.refuse_unlisted(context, &node, one, action).await?;
+        }
         let target = self.present(context, action.word(), &node, target).await?;
         if matches!(action, ServiceAction::Stop | ServiceAction::Restart) {
             self.refuse_bypasses(context, &node, &target)?;
@@ -78,6 +81,31 @@ impl<'w> Services<'_, 'w> {
             }
         }
         Ok(Value::text(""))
+    }
+
+    /// The checks before a run refuse this too, but they do not know the hosts that it measures.
+    async fn refuse_unlisted(
+        &self,
+        context: &ExecutionContext,
+        node: &NodeName,
+        target: &ServiceTarget,
+        action: ServiceAction,
+    ) -> Result<(), Interrupt> {
+        let run = self.run;
+        if run.group_of(&target.service).contains(node) || !run.environment.has_changed_paths(node) {
+            return Ok(());
+        }
+        let Some(unlisted) = UnlistedService::of(run.plan, target, action, node) else {
+            return Ok(());
+        };
+        let there = context.further("unlisted");
+        let question = unlisted.question();
+        if run.may_probe(&there, node, &question)
+            && let Reply::Ran { status: 0, .. } = run.probe_status(&there, node, question).await
+        {
+            run.refuse(context, INSTALLATION, unlisted.describe(), None)?;
+        }
+        Ok(())
     }
 
     /// The services of a statement in their order, each with the instances that were named.

@@ -1,11 +1,11 @@
 //! Writes what was found as a cluster.toml.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use toml::Value;
 
 use super::{Discovery, System};
-use crate::inventory::NodeSet;
+use crate::inventory::{Inventory, NodeSet};
 use crate::value::Type;
 
 const ASKS_FOR_WORKS: &str =
@@ -52,6 +52,15 @@ fn key(name: &impl ToString) -> String {
     }
 }
 
+/// An application that no module knows, as the inventory declares it.
+struct Table<'d> {
+    name: String,
+    /// A host that joins this group gets the service.
+    group: String,
+    unit: &'d str,
+    nodes: &'d NodeSet,
+}
+
 impl Discovery {
     /// The systems that were found, and their hosts.
     pub fn summary(&self) -> Vec<String> {
@@ -78,8 +87,35 @@ impl Discovery {
             .collect()
     }
 
-    /// The inventory. `hosts` is the inventory of another tool that the hosts come from.
-    pub fn to_inventory(&self, name: &str, hosts: Option<&str>) -> String {
+    /// Names each application and its group. `given` has the names that are taken already.
+    fn tables(&self, given: &Inventory) -> Vec<Table<'_>> {
+        let mut tables: Vec<Table<'_>> = Vec::new();
+        for (unit, nodes) in &self.applications {
+            let mut name = service_name(unit);
+            while tables.iter().any(|table| table.name == name) {
+                name += "-2";
+            }
+            let mut group = format!("{}_hosts", name.replace('-', "_"));
+            while given.group(&group).is_some()
+                || given.node(&group).is_some()
+                || self.groups.contains_key(&group)
+                || tables.iter().any(|table| table.group == group)
+            {
+                group.push('_');
+            }
+            tables.push(Table {
+                name,
+                group,
+                unit,
+                nodes,
+            });
+        }
+        tables
+    }
+
+    /// The inventory. `given` has its hosts, and `hosts` is the file of another tool that they come from.
+    pub fn to_inventory(&self, name: &str, given: &Inventory, hosts: Option<&str>) -> String {
+        let tables = self.tables(given);
         let mut lines: Vec<String> = self
             .open_points()
             .iter()
@@ -99,31 +135,26 @@ impl Discovery {
             true => format!("{} = []", key(group)),
             false => format!("{} = {}", key(group), quoted(nodes)),
         }));
+        for table in &tables {
+            lines.push(format!("{} = {}", table.group, quoted(table.nodes)));
+        }
         for (name, system) in &self.systems {
             write_system(&key(name), system, &mut lines);
         }
-        let mut names = BTreeSet::new();
-        let mut free_name = |mut name: String| {
-            while !names.insert(name.clone()) {
-                name += "-2";
-            }
-            name
-        };
-        for (unit, nodes) in &self.applications {
-            let name = free_name(service_name(unit));
-            lines.push(format!(
-                "\n[services.{name}]\non = {}\nunit = {}",
-                quoted(nodes),
-                quoted(unit)
-            ));
+        for table in &tables {
+            let unit = table.unit;
+            lines.push(format!("\n[services.{}]", table.name));
+            lines.push(format!("on = {}", quoted(&table.group)));
+            lines.push(format!("unit = {}", quoted(&unit)));
             lines.push(match self.health_checks.get(unit) {
-                _ if ["supervisor", "supervisord"].contains(&unit.as_str()) => SUPERVISOR_WORKS.to_owned(),
+                _ if ["supervisor", "supervisord"].contains(&unit) => SUPERVISOR_WORKS.to_owned(),
                 Some(command) => format!("works = {}", quoted(command)),
                 None => ASKS_FOR_WORKS.to_owned(),
             });
         }
         for (node, host) in &self.hosts {
-            let is_grouped = self.groups.values().any(|nodes| nodes.contains(node));
+            let mut groups = self.groups.values().chain(self.applications.values());
+            let is_grouped = groups.any(|nodes| nodes.contains(node));
             if is_grouped && host.aliases.is_empty() && host.variables.is_empty() {
                 continue;
             }

@@ -307,14 +307,24 @@ impl<'p> Resolver<'p> {
         action: ServiceAction,
         arguments: &Arguments,
     ) -> Option<Vec<ServiceTarget>> {
+        let mut targets = self.named_targets(scope, action, arguments)?;
+        targets.retain(|one| self.is_here(scope, one));
+        Some(targets)
+    }
+
+    /// The same with those that the node lacks.
+    pub fn named_targets(
+        &self,
+        scope: &Scope,
+        action: ServiceAction,
+        arguments: &Arguments,
+    ) -> Option<Vec<ServiceTarget>> {
         let values = arguments
             .positional
             .iter()
             .map(|word| self.value(scope, word))
             .collect::<Option<_>>()?;
-        let mut targets = ServiceTarget::read(&self.plan.program, &scope.frame.module, action, values)?;
-        targets.retain(|one| self.is_here(scope, one));
-        Some(targets)
+        ServiceTarget::read(&self.plan.program, &scope.frame.module, action, values)
     }
 }
 
