@@ -8,7 +8,7 @@ use super::exit::{Exit, Stop};
 use super::parameters::Settings;
 use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
 use super::resume_questions::{Confirmations, list_edited_steps};
-use super::run::{asks_on_failure, check_answers, check_ssh_config, read_answers};
+use super::run::{asks_on_failure, check_answers, check_ssh_config, prepare_environment, read_answers};
 use super::show::find_run;
 use super::streams::{error_style, print, say};
 use crate::diagnostic::Style;
@@ -19,8 +19,8 @@ use crate::inventory::{Inventory, NodeSet};
 use crate::journal::{Account, RunState};
 use crate::plan::{Plan, Step, StepKind};
 use crate::project::{limit_of_remaining, read_limit, read_without};
-use crate::report::{describe_other_revision, neutralise_text};
-use crate::run::{RunEnvironment, RunOptions, Without};
+use crate::report::neutralise_text;
+use crate::run::{RunOptions, Without};
 use crate::transport::{Answers, StepPath};
 use crate::value::{CommandLine, quote, write_duration};
 
@@ -41,7 +41,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
         )));
     }
     if !interrupted.account.is_current_revision() {
-        say(&describe_other_revision(&interrupted.account));
+        say(&interrupted.describe_other_revision());
         return Ok(Exit::Usage);
     }
     if !flags.mark.is_empty() {
@@ -74,6 +74,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     }
     let named = read_answers(&flags.answer)?;
     check_answers(&named, &plan)?;
+    let environment = prepare_environment(&named, Some(interrupted.opening()))?;
     let answers = Answers {
         yes: flags.yes,
         named,
@@ -178,7 +179,7 @@ pub(super) fn resume_run(flags: &ResumeFlags, color: Color) -> Result<Exit, Stop
     // A correction in quorate itself can add a step, such as one that `--limit` used to skip.
     journaled.may_pass_over |= flags.accept_changes;
     let ready = Ready {
-        environment: RunEnvironment::default(),
+        environment,
         project,
         plan,
         options,

@@ -7,13 +7,12 @@ use super::exit::{Exit, Stop};
 use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
 use super::streams::{error_style, is_attended, say};
 use crate::diagnostic::{Problems, Style, nearest};
-use crate::driver::RunArguments;
-use crate::driver::ask_person;
+use crate::driver::{JournaledRun, RunArguments, ask_person, find_earlier_run};
+use crate::journal::Opening;
 use crate::messages;
 use crate::plan::Plan;
 use crate::project::{InventoryChoice, Project};
-use crate::run::RunEnvironment;
-use crate::run::RunOptions;
+use crate::run::{REPEAT_ONCE, RunEnvironment, RunOptions};
 use crate::transport::{Answers, Question, QuestionKind, StepPath};
 
 /// Carries a runbook out.
@@ -109,8 +108,9 @@ fn make_ready(flags: &RunFlags, prepared: PreparedPlan) -> Result<Ready, Stop> {
             Some(project.begin_journaled(&runbook.file, &plan, &given, &options)?)
         }
     };
+    let opening = journaled.as_ref().map(JournaledRun::opening).transpose()?;
     Ok(Ready {
-        environment: RunEnvironment::default(),
+        environment: prepare_environment(&answers.named, opening.as_ref())?,
         project,
         plan,
         options,
@@ -119,6 +119,21 @@ fn make_ready(flags: &RunFlags, prepared: PreparedPlan) -> Result<Ready, Stop> {
         journaled,
         is_resumed: false,
         again: if flags.yes { " --yes" } else { "" }.to_owned(),
+    })
+}
+
+/// Only an answer about the blocks that run once is worth a search of the journal.
+pub(super) fn prepare_environment(
+    named: &BTreeMap<String, bool>,
+    opening: Option<&Opening>,
+) -> Result<RunEnvironment, Stop> {
+    let earlier_run = match opening {
+        Some(opening) if named.contains_key(REPEAT_ONCE) => find_earlier_run(opening)?,
+        _ => None,
+    };
+    Ok(RunEnvironment {
+        earlier_run,
+        ..RunEnvironment::default()
     })
 }
 
@@ -154,7 +169,7 @@ pub(super) fn check_answers(named: &BTreeMap<String, bool>, plan: &Plan) -> Resu
     let names = plan.question_names();
     let Some(unknown) = named.keys().find(|name| {
         !(names.contains(name.as_str())
-            || *name == crate::run::MISSED
+            || [crate::run::MISSED, REPEAT_ONCE].contains(&name.as_str())
             || crate::run::RESUME_QUESTIONS.contains(&name.as_str())
             || crate::transport::resume_names::is_known(name)
             || ["undo-", "step-", "done-"]

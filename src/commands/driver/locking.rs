@@ -195,6 +195,7 @@ impl<'a> RunLock<'a> {
             return HoldingRun::Elsewhere;
         }
         match Interrupted::find(&name) {
+            Ok(run) if !run.account.is_current_revision() => HoldingRun::Over,
             Ok(_) if name == holder.run => HoldingRun::BrokenOff,
             Err(ProjectError::StillAlive { pid, .. }) => HoldingRun::Alive(pid),
             Err(ProjectError::NotResumed { .. }) if name == holder.run => HoldingRun::Over,

@@ -17,6 +17,7 @@ mod kept_changes;
 mod local_files;
 pub(crate) mod locking;
 mod marks;
+mod other_revision;
 mod own_machine;
 mod preflight;
 pub(crate) mod real_run;
@@ -35,7 +36,7 @@ mod watching;
 
 pub(crate) use absence::{PARENT_CLUSTER, find_obstacle, is_interrupted_within, is_nested, read_absences};
 pub(crate) use calendar::{read_until, write_ago, write_in};
-pub(crate) use catch_up::write_catch_up;
+pub(crate) use catch_up::{find_earlier_run, write_catch_up};
 pub use connection_options::ConnectionOptions;
 pub(crate) use interrupted::{Continuation, Interrupted, TAKE_OUT_TEXT, is_absence_command};
 pub(crate) use journal_folder::{

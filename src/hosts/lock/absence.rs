@@ -12,7 +12,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::held::seat_limit;
 use super::holder::plain;
 use crate::inventory::{
-    Absence, Absences, Inventory, MissedRun, NodeName, NodeSet, STAND_IN, UNKNOWN, recorded_address,
+    Absence, Absences, FinishedOnce, Inventory, MissedRun, NodeName, NodeSet, STAND_IN, UNKNOWN, recorded_address,
 };
 use crate::library::{LIST_ABSENCES, LOCK_MARK, absence_prefix, file_name};
 use crate::transport::{Outcome, Purpose, Request, Transport};
@@ -36,6 +36,8 @@ done"#;
 
 /// The name of the line that a record has for each run that its host has missed.
 const MISSED: &str = "missed";
+/// That of the line after it, which says what that run has finished.
+const FINISHED: &str = "finished";
 
 pub struct AbsenceBoard<'a> {
     transport: &'a dyn Transport,
@@ -68,17 +70,16 @@ fn write_record(record: &Absence) -> String {
         named.clone_into(&mut copy.host);
     }
     let lines = fields(&mut copy).map(|(name, value)| format!("{name}: {}\n", plain(value)));
-    let missed: String = record
-        .missed
-        .iter()
-        .map(|missed| {
-            format!(
-                "{MISSED}: {}\n",
-                plain(&format!("{} {}", missed.run, missed.runbook))
-            )
-        })
-        .collect();
+    let missed: String = record.missed.iter().map(write_missed).collect();
     format!("{}{missed}data\n{}\n", lines.concat(), record.data)
+}
+
+fn write_missed(missed: &MissedRun) -> String {
+    let name = plain(&format!("{} {}", missed.run, missed.runbook));
+    let Some(FinishedOnce { parameters, blocks }) = &missed.finished else {
+        return format!("{MISSED}: {name}\n");
+    };
+    format!("{MISSED}: {name}\n{FINISHED}: {parameters} {}\n", blocks.join(" "))
 }
 
 fn host_of(file: &str) -> Option<&str> {
@@ -112,6 +113,14 @@ fn read_record(node: &NodeName, file: &str, lines: &[&str]) -> Absence {
             record.missed.push(MissedRun {
                 run: plain(run),
                 runbook: plain(runbook),
+                finished: None,
+            });
+        }
+        if let (FINISHED, Some(missed)) = (name, record.missed.last_mut()) {
+            let mut words = value.split_whitespace().map(plain);
+            missed.finished = Some(FinishedOnce {
+                parameters: words.next().unwrap_or_default(),
+                blocks: words.collect(),
             });
         }
     }
@@ -298,10 +307,21 @@ mod tests {
             serial: "1".to_owned(),
             state: "out".to_owned(),
             reason: "a disk\nstate: back\nfile: x".to_owned(),
-            missed: vec![MissedRun {
-                run: "20270108-175254-ship-it-0a1b".to_owned(),
-                runbook: "ship it".to_owned(),
-            }],
+            missed: vec![
+                MissedRun {
+                    run: "20270108-175254-ship-it-0a1b".to_owned(),
+                    runbook: "ship it".to_owned(),
+                    finished: None,
+                },
+                MissedRun {
+                    run: "20270109-175254-ship-it-2c3d".to_owned(),
+                    runbook: "ship it".to_owned(),
+                    finished: Some(FinishedOnce {
+                        parameters: "0a".to_owned(),
+                        blocks: vec!["1b".to_owned(), "2c".to_owned()],
+                    }),
+                },
+            ],
             data: r#"{"file: ": "state: back"}"#.to_owned(),
             ..Absence::default()
         }

@@ -337,6 +337,8 @@ pub enum QuestionKind {
     Irreversible,
     /// Whether an act was done of which nobody knows it.
     Unsettled,
+    /// Whether to repeat work that another run has finished. A no skips it, and the run goes on.
+    Repeat,
 }
 
 /// What a person says.

@@ -34,6 +34,16 @@ pub fn recorded_address<'n>(inventory: &Inventory, node: &'n Node) -> Option<&'n
 pub struct MissedRun {
     pub run: String,
     pub runbook: String,
+    /// `None` if the record does not say, so that it may have finished any.
+    #[serde(skip)]
+    pub finished: Option<FinishedOnce>,
+}
+
+/// The blocks that a run has finished, of those that run once for all hosts. All texts are fingerprints.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct FinishedOnce {
+    pub parameters: String,
+    pub blocks: Vec<String>,
 }
 
 /// What the current run has to do with a record that a run has written.

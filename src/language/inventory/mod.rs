@@ -25,7 +25,7 @@ mod wildcard;
 mod written;
 
 pub use absence::{
-    Absence, AbsenceCommand, Absences, BACK, LEAVING, MissedRun, OUT, PAUSED, STAND_IN, Standing, UNKNOWN,
+    Absence, AbsenceCommand, Absences, BACK, LEAVING, FinishedOnce, MissedRun, OUT, PAUSED, STAND_IN, Standing, UNKNOWN,
     WITHOUT, recorded_address,
 };
 pub use ansible_settings::AnsibleSettings;

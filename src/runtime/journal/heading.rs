@@ -9,13 +9,15 @@ pub struct RunHeading {
     pub when: String,
     pub cluster: String,
     pub is_session: bool,
+    pub script: String,
 }
 
 impl Journal {
     /// The headings of all runs, the oldest first.
     pub fn headings(&self) -> Result<Vec<RunHeading>, JournalError> {
         // CROSS JOIN fixes the order of the tables, so that SQLite reads one entry for each run.
-        const QUERY: &str = "SELECT name, body ->> 'when', body ->> 'cluster', body ->> 'is_session' \
+        const QUERY: &str = "SELECT name, body ->> 'when', body ->> 'cluster', body ->> 'is_session', \
+            body ->> 'script' \
             FROM run CROSS JOIN entry ON entry.run = run.number AND entry.number = 0 ORDER BY run.number";
         let read = || -> rusqlite::Result<Vec<RunHeading>> {
             let mut query = self.connection.prepare(QUERY)?;
@@ -25,6 +27,7 @@ impl Journal {
                     when: row.get::<_, Option<_>>(1)?.unwrap_or_default(),
                     cluster: row.get::<_, Option<_>>(2)?.unwrap_or_default(),
                     is_session: row.get::<_, Option<_>>(3)?.unwrap_or_default(),
+                    script: row.get::<_, Option<_>>(4)?.unwrap_or_default(),
                 })
             })?;
             rows.collect()

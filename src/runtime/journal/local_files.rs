@@ -14,7 +14,7 @@ const FILE: &str = "local file";
 const REVISION: &str = "revision";
 
 /// Which runs can be replayed. Raise it when the stored runs of the last release no longer resume as they are.
-const CURRENT_REVISION: &str = "4";
+const CURRENT_REVISION: &str = "5";
 
 /// The entry by which a run says that this version can replay it.
 pub fn revision_entry() -> Entry {

@@ -13,10 +13,17 @@ use super::change::RecordedHost;
 use super::job::Author;
 use crate::inventory::{AbsenceCommand, NodeName, NodeSet};
 use crate::journal::Pausing;
-use crate::transport::{Simulation, Terminal};
+use crate::transport::{Simulation, StepPath, Terminal};
 
 /// Writes the command that repeats a run on one host, if this machine has its journal.
 pub(crate) type CatchUp = Box<dyn Fn(&str, &NodeName) -> Option<String>>;
+
+/// A run of this machine's journal with the same runbook and parameters.
+pub struct EarlierRun {
+    pub run: String,
+    /// The blocks that it has finished, of those that run once for all hosts.
+    pub finished_once: Vec<StepPath>,
+}
 
 #[derive(Default)]
 pub struct RunEnvironment {
@@ -24,6 +31,8 @@ pub struct RunEnvironment {
     pub runbook: OnceCell<String>,
     /// Set for `put-back`.
     pub catch_up: Option<CatchUp>,
+    /// Set if the command line says whether to repeat the blocks that run once.
+    pub earlier_run: Option<EarlierRun>,
     /// Whether this attempt has recorded the hosts of `--without`.
     pub has_left_without: Cell<bool>,
     /// The hosts without which a run that has failed could go on.

@@ -29,34 +29,7 @@ impl Executor<'_> {
             });
             return Ok(());
         }
-        let answer = self.io.person.ask(&question).await;
-        // A person may have started or stopped anything meanwhile.
-        self.state.borrow_mut().epoch += 1;
-        self.end_reading(context);
-        let said = match &answer {
-            Answer::Yes => "yes",
-            Answer::No => "no",
-            Answer::Later => "later",
-            Answer::CouldNot(_) => "it could not be done",
-            Answer::Nobody => NOBODY,
-        };
-        let counts_as = match (&answer, question.kind) {
-            (Answer::Yes, QuestionKind::Manual) => Some("done"),
-            (Answer::Yes | Answer::No, _) => Some(said),
-            _ => None,
-        };
-        let option = self.io.person.option_for(&question);
-        let given = option
-            .zip(counts_as)
-            .map(|(option, word)| format!("answered `{word}` (from {option})"));
-        let (name, text) = (question.name.clone(), question.text.clone());
-        self.record(EventKind::Answered {
-            place,
-            name,
-            text,
-            answer: said.to_owned(),
-            given,
-        });
+        let answer = self.put_question(context, &question).await;
         // Further lines list details, such as processes, which would break the sentence around the quotation.
         let first_line = question.text.lines().next().unwrap_or_default();
         let headline = first_line.strip_suffix(':').unwrap_or(first_line);
@@ -87,6 +60,38 @@ impl Executor<'_> {
                 interrupt(RunFailureKind::Declined, message).map_err(|interrupt| interrupt.with_help(help))
             }
         }
+    }
+
+    /// Asks the person, and records the answer.
+    pub(super) async fn put_question(&self, context: &ExecutionContext, question: &Question) -> Answer {
+        let answer = self.io.person.ask(question).await;
+        // A person may have started or stopped anything meanwhile.
+        self.state.borrow_mut().epoch += 1;
+        self.end_reading(context);
+        let said = match &answer {
+            Answer::Yes => "yes",
+            Answer::No => "no",
+            Answer::Later => "later",
+            Answer::CouldNot(_) => "it could not be done",
+            Answer::Nobody => NOBODY,
+        };
+        let counts_as = match (&answer, question.kind) {
+            (Answer::Yes, QuestionKind::Manual) => Some("done"),
+            (Answer::Yes | Answer::No, _) => Some(said),
+            _ => None,
+        };
+        let option = self.io.person.option_for(question);
+        let given = option
+            .zip(counts_as)
+            .map(|(option, word)| format!("answered `{word}` (from {option})"));
+        self.record(EventKind::Answered {
+            place: context.place(),
+            name: question.name.clone(),
+            text: question.text.clone(),
+            answer: said.to_owned(),
+            given,
+        });
+        answer
     }
 
     pub(super) async fn confirm(

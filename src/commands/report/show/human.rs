@@ -47,7 +47,7 @@ pub fn describe_account(account: &Account, style: ReportStyle) -> String {
 }
 
 /// What a run has left open, under its heading; empty if nothing.
-pub(super) fn draw_open(account: &Account, paint: Paint) -> String {
+pub(crate) fn draw_open(account: &Account, paint: Paint) -> String {
     let open = open_matters(account);
     if open.is_empty() {
         return String::new();

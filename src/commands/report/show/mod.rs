@@ -8,7 +8,6 @@ mod html;
 mod human;
 mod markdown;
 mod moment;
-mod other_revision;
 mod picture;
 mod story;
 mod timeline;
@@ -24,8 +23,8 @@ use crate::journal::{Account, RunState};
 pub(crate) use history::{describe_history, write_history};
 pub(super) use html::wrap_html;
 pub use human::describe_account;
+pub(crate) use human::draw_open;
 pub(crate) use markdown::{escape_markdown, write_fenced};
-pub(crate) use other_revision::describe_other_revision;
 
 /// What a run of the journal comes to.
 pub(crate) fn ledger_of(account: &Account) -> Ledger {

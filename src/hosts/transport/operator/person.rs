@@ -57,8 +57,8 @@ async fn ask_program(program: &str, question: &Question) -> Answer {
         QuestionKind::Manual => "manual",
         QuestionKind::Outage => "outage",
         QuestionKind::Irreversible => "irreversible",
-        // Its `no` would repeat a step whose outcome is unknown.
-        QuestionKind::Unsettled => return Answer::Nobody,
+        // A program that fails counts as a no, which would repeat or skip a step here.
+        QuestionKind::Unsettled | QuestionKind::Repeat => return Answer::Nobody,
     };
     let node = question.node.as_ref().map_or("", NodeName::as_str);
     let mut command = tokio::process::Command::new(program);
@@ -172,7 +172,7 @@ impl Person for TerminalPerson {
         let _open = self.announce(&question.name, &question.text, question.node.as_ref());
         // Somebody is there, and did not say yes.
         let (last, counts_as) = match question.kind {
-            QuestionKind::Manual | QuestionKind::Unsettled => (Answer::Later, "later"),
+            QuestionKind::Manual | QuestionKind::Unsettled | QuestionKind::Repeat => (Answer::Later, "later"),
             _ => (Answer::No, "no"),
         };
         for attempt in 1..=ATTEMPTS {
@@ -188,8 +188,10 @@ impl Person for TerminalPerson {
             }
             let line = match self.terminal.read_line().await {
                 Typed::Line(line) => line,
-                // Nobody has said anything of what was done.
-                Typed::Interrupted if question.kind == QuestionKind::Unsettled => return Answer::Nobody,
+                // Here a no would let the run go on.
+                Typed::Interrupted if matches!(question.kind, QuestionKind::Unsettled | QuestionKind::Repeat) => {
+                    return Answer::Nobody;
+                }
                 Typed::Interrupted => return Answer::No,
                 Typed::End => return Answer::Nobody,
             };
@@ -230,6 +232,7 @@ pub fn write_question(question: &Question, cluster: &str, resumes: bool) -> Stri
         QuestionKind::Unsettled => format!(
             "{place}{text}\ntype `done` if the step completed, `not` if it did not (it will run now), or `later` to stop: "
         ),
+        QuestionKind::Repeat => format!("{place}{text}\ntype `skip` to go on without it, or `repeat`: "),
         QuestionKind::Outage => format!("{place}outage: {text}\n{}", type_cluster()),
         QuestionKind::Irreversible => format!(
             "{place}{text}\n{}; {}",
@@ -244,8 +247,10 @@ pub fn read_answer(kind: QuestionKind, cluster: &str, line: &str) -> Option<Answ
     let typed = line.trim();
     match (kind, typed.to_lowercase().as_str()) {
         (QuestionKind::Unsettled, "not") => Some(Answer::No),
-        // To this question it would be no answer.
-        (QuestionKind::Unsettled, "no" | "n") => None,
+        (QuestionKind::Repeat, "skip") => Some(Answer::No),
+        (QuestionKind::Repeat, "repeat") => Some(Answer::Yes),
+        // To these questions it would be no answer.
+        (QuestionKind::Unsettled | QuestionKind::Repeat, "no" | "n") => None,
         (_, "no" | "n") => Some(Answer::No),
         (QuestionKind::Manual | QuestionKind::Unsettled, "done") => Some(Answer::Yes),
         (QuestionKind::Manual | QuestionKind::Unsettled, "later") => Some(Answer::Later),
@@ -347,8 +352,12 @@ mod tests {
 
     #[test]
     fn a_typed_line_answers_only_its_kind() {
-        use QuestionKind::{Confirm, Irreversible, Manual, Outage, Unsettled};
+        use QuestionKind::{Confirm, Irreversible, Manual, Outage, Repeat, Unsettled};
         let cases = [
+            (Repeat, "skip", Some(Answer::No)),
+            (Repeat, "repeat", Some(Answer::Yes)),
+            (Repeat, "yes", None),
+            (Repeat, "no", None),
             (Unsettled, "no", None),
             (Unsettled, "not", Some(Answer::No)),
             (Unsettled, "done", Some(Answer::Yes)),

@@ -102,7 +102,7 @@ impl LeftHosts<'_, '_> {
         (has_job || self.is_singled_out(node)) && !self.0.plan.inventory.without.contains(node)
     }
 
-    fn is_singled_out(&self, node: &NodeName) -> bool {
+    pub(super) fn is_singled_out(&self, node: &NodeName) -> bool {
         let out = self.0.environment.absences.borrow().hosts();
         let rollouts = self.0.out.rollouts.borrow();
         let mut selections = rollouts

@@ -1,6 +1,7 @@
 //! A host that is out remembers the runs that have changed its peers meanwhile. It must not serve clients with what the
 //! others have left behind.
 
+use super::once::finished_once;
 use super::state::Rollout;
 use crate::inventory::{Absence, MissedRun, NodeName, NodeSet, UNKNOWN};
 use crate::plan::OnStep;
@@ -64,9 +65,13 @@ impl Missed<'_, '_> {
             has_changed && is_in_service && !std::mem::replace(&mut rollout.has_changed, true)
         };
         if is_first_change {
-            // The run is at work on the hosts of its own records.
-            self.update(|record| !record.is_own(), false);
+            self.update_others();
         }
+    }
+
+    /// The run is at work on the hosts of its own records, so those wait for its end.
+    pub(super) fn update_others(&self) {
+        self.update(|record| !record.is_own(), false);
     }
 
     /// At the end of an attempt. After a success, a host that the run has done no longer lacks its job.
@@ -90,6 +95,7 @@ impl Missed<'_, '_> {
                 let entry = MissedRun {
                     run: author.run.clone(),
                     runbook: author.job.name.clone(),
+                    finished: Some(finished_once(run)),
                 };
                 remember(&mut missed, entry);
             } else if self.has_done(&host) {
@@ -183,7 +189,11 @@ impl Missed<'_, '_> {
 }
 
 fn remember(missed: &mut Vec<MissedRun>, entry: MissedRun) {
-    if missed.contains(&entry) {
+    if let Some(known) = missed.iter_mut().find(|known| known.run == entry.run) {
+        // A resume passes the earlier blocks again, so for a while it knows less than the record.
+        if count_finished(&entry) > count_finished(known) {
+            *known = entry;
+        }
         return;
     }
     let is_same_job = |other: &MissedRun| other.runbook == entry.runbook;
@@ -193,4 +203,8 @@ fn remember(missed: &mut Vec<MissedRun>, entry: MissedRun) {
         missed.remove(oldest);
     }
     missed.push(entry);
+}
+
+fn count_finished(missed: &MissedRun) -> usize {
+    missed.finished.as_ref().map_or(0, |finished| finished.blocks.len())
 }

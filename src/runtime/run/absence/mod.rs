@@ -1,7 +1,8 @@
 //! `quorate take-out` and `put-back`: the start and the end of one `losing $node`, in two runs.
 //!
 //! A run keeps the same record while it has a host out (`records`), or does without it (`without`). The record lists the
-//! runs that the host has missed (`missed`). A later run of the same job (`job`) may put the host back (`left`).
+//! runs that the host has missed (`missed`). A later run of the same job (`job`) may put the host back (`left`),
+//! and asks before it repeats what runs once (`once`).
 //!
 //! A module says how to undo a change before it makes it, and `take-out` records that in the cluster at once. So whenever
 //! either command is killed, the record has all that is owed, and the command can be repeated.
@@ -10,6 +11,7 @@ mod aside;
 mod job;
 mod left;
 mod missed;
+mod once;
 mod records;
 mod returns;
 mod state;
@@ -38,6 +40,8 @@ use crate::plan::{ServiceTarget, Step, StepKind, is_take_out, leaving_verbs, ste
 use crate::syntax::Arguments;
 use crate::value::Value;
 pub use missed::MISSED;
+pub(super) use once::OnceBlock;
+pub use once::REPEAT_ONCE;
 use returns::{Returns, blocks_in, blocks_of};
 pub(super) use state::OutState;
 pub(crate) use store::AbsenceStore;

@@ -1,7 +1,7 @@
 //! What a run remembers about hosts that are out, beside their records.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::inventory::{NodeName, NodeSet};
 use crate::plan::ServiceTarget;
@@ -12,6 +12,8 @@ pub(in crate::run) struct OutState {
     pub(super) hosts: RefCell<BTreeMap<NodeName, HostWork>>,
     /// The outermost blocks that change hosts, in their order.
     pub(super) rollouts: RefCell<Vec<Rollout>>,
+    /// The fingerprints of the blocks that have run once for all hosts.
+    pub(super) finished_once: RefCell<BTreeSet<String>>,
     /// The members that were down at the last count, for each service that shares a load.
     pub(super) down: RefCell<BTreeMap<String, NodeSet>>,
     /// The hosts that have kept the run from going on.

@@ -18,6 +18,7 @@ use crate::journal::{
 };
 use crate::messages;
 use crate::plan::{OnStep, ServiceTarget, Step, StepKind, describe_step, is_take_out, steps_within};
+use crate::run::absence::OnceBlock;
 use crate::run::change::survey;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
@@ -94,6 +95,12 @@ fn is_tolerable(kind: RunFailureKind) -> bool {
 impl Executor<'_> {
     /// `on NODES MODE, OPTIONS < … >`
     pub(in crate::run) async fn on(&self, context: &ExecutionContext, on: &OnStep) -> StepOutcome {
+        let once = OnceBlock::of(self, context, on);
+        if let Some(once) = &once
+            && Box::pin(once.is_skipped()).await?
+        {
+            return Ok(Value::unknown("an earlier run has done this block"));
+        }
         let watching = self.watching(&self.choosing(context), &on.nodes);
         let found = self.measured(&watching, |evaluator, frame| evaluator.nodes(frame, &on.nodes));
         let all = match self
@@ -160,7 +167,7 @@ impl Executor<'_> {
             let failures = self.ask_started(&inner).await;
             return match (outcome, failures.into_iter().max_by_key(|failure| failure.kind)) {
                 (Ok(_), Some(failure)) => Err(Interrupt::RunFailure(Box::new(failure))),
-                (outcome, _) => outcome,
+                (outcome, _) => outcome.inspect(|_| once.iter().for_each(OnceBlock::note_finished)),
             };
         }
         let mut tally = Tally::default();
