@@ -13,28 +13,32 @@ pub(crate) fn suggested_systems(
     inventory: &Inventory,
 ) -> impl Iterator<Item = (&'static str, String, &NodeSet)> {
     stdlib_names().filter_map(|module| {
-        groups_of(module).into_iter().flatten().find_map(|group| {
+        let groups = groups_of(module);
+        let is_complete = has_all(inventory, &groups);
+        groups.into_iter().flatten().find_map(|group| {
             let nodes = inventory.group(&group).filter(|it| !it.is_empty())?;
-            Some((module, group, nodes))
+            // A table on `pool_nodes` explains that group, so it is no sign of HAProxy.
+            let is_of_table = inventory
+                .installation
+                .services
+                .iter()
+                .any(|table| table.group == group);
+            (is_complete || !is_of_table).then_some((module, group, nodes))
         })
     })
 }
 
 /// The suggested systems that a run can try to measure: the inventory has all their groups, and a host in them.
 pub(super) fn measurable_systems(inventory: &Inventory) -> impl Iterator<Item = &'static str> {
-    stdlib_names()
-        .filter(|_| !inventory.is_simulated)
-        .filter(|module| {
-            let groups = groups_of(module);
-            !groups.is_empty()
-                && groups
-                    .iter()
-                    .all(|names| names.iter().any(|name| inventory.group(name).is_some()))
-                && groups
-                    .iter()
-                    .flatten()
-                    .any(|name| inventory.group(name).is_some_and(|nodes| !nodes.is_empty()))
-        })
+    suggested_systems(inventory)
+        .map(|(module, ..)| module)
+        .filter(|module| !inventory.is_simulated && has_all(inventory, &groups_of(module)))
+}
+
+fn has_all(inventory: &Inventory, groups: &[Vec<String>]) -> bool {
+    groups
+        .iter()
+        .all(|names| names.iter().any(|name| inventory.group(name).is_some()))
 }
 
 /// The names of each group of a standard module. Every start needs them, so only these lines are parsed.
