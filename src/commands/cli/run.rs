@@ -8,11 +8,11 @@ use super::prepare::{PlanRequest, PreparedPlan, prepare_plan};
 use super::streams::{error_style, is_attended, say};
 use crate::diagnostic::{Problems, Style, nearest};
 use crate::driver::{JournaledRun, RunArguments, ask_person, find_earlier_run};
-use crate::journal::Opening;
+use crate::journal::{Opening, REPEAT_ONCE};
 use crate::messages;
 use crate::plan::Plan;
 use crate::project::{InventoryChoice, Project};
-use crate::run::{REPEAT_ONCE, RunEnvironment, RunOptions};
+use crate::run::{RunEnvironment, RunOptions};
 use crate::transport::{Answers, Question, QuestionKind, StepPath};
 
 /// Carries a runbook out.

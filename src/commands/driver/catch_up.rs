@@ -3,11 +3,15 @@
 use std::path::Path;
 
 use super::RunList;
+use crate::diagnostic::GENERATED;
 use crate::inventory::NodeName;
-use crate::journal::{Account, Entry, EventKind, FanOut, Opening, RunHistory};
+use crate::journal::{
+    Account, Entry, EventKind, FanOut, Opening, REPEAT_ONCE, RunHistory, RunState, StepPlace, StepResult,
+    WrittenSpan,
+};
 use crate::project::ProjectError;
 use crate::project::standard::StandardModule;
-use crate::run::{COPY_TITLE, EarlierRun, REPEAT_ONCE, ROLL_BACK_TITLE};
+use crate::run::{COPY_TITLE, EarlierRun, FinishedBlock, ROLL_BACK_TITLE};
 use crate::transport::StepPath;
 use crate::value::quote;
 
@@ -58,7 +62,7 @@ pub(super) fn write_repetition(account: &Account, hosts: Option<&str>, options: 
     if let Some(hosts) = hosts {
         words.extend(["--limit".to_owned(), hosts.to_owned()]);
     }
-    if !find_finished_once(account).is_empty() {
+    if has_skipped_once(account) || !find_finished_once(account).is_empty() {
         words.extend(["--answer".to_owned(), format!("{REPEAT_ONCE}=no")]);
     }
     Some(format!("quorate run {}{options}", join(&words)))
@@ -69,10 +73,19 @@ pub(super) fn write_repetition(account: &Account, hosts: Option<&str>, options: 
 pub(crate) fn find_earlier_run(opening: &Opening) -> Result<Option<EarlierRun>, ProjectError> {
     let runs = RunList::read()?;
     for heading in &runs.headings {
-        if heading.run == opening.run || heading.cluster != opening.cluster || heading.script != opening.script {
+        if heading.run == opening.run
+            || heading.cluster != opening.cluster
+            || heading.script != opening.script
+        {
             continue;
         }
         let account = runs.load(heading)?;
+        let has_succeeded = matches!(account.state, RunState::Ended { exit_code: 0, .. });
+        let limit = &account.opening.limit;
+        // That job is complete, so this is a new one, also in a script that always gives the answer.
+        if has_succeeded && (limit.is_none() || *limit == opening.limit) {
+            break;
+        }
         let finished_once = find_finished_once(&account);
         if account.opening.given == opening.given && !finished_once.is_empty() {
             return Ok(Some(EarlierRun {
@@ -84,35 +97,72 @@ pub(crate) fn find_earlier_run(opening: &Opening) -> Result<Option<EarlierRun>, 
     Ok(None)
 }
 
-/// The changing `on any` blocks outside hosts that a run has finished, or has skipped because another one had.
-fn find_finished_once(account: &Account) -> Vec<StepPath> {
-    let entries = account.entries.iter().map(|(_, entry)| entry);
-    let past = RunHistory::read(entries.clone());
-    let mut blocks = Vec::new();
-    for entry in entries {
-        let Entry::Happened(record) = entry else {
-            continue;
-        };
-        match &record.what {
+fn events_of(account: &Account) -> impl Iterator<Item = &EventKind<WrittenSpan>> {
+    account.entries.iter().filter_map(|(_, entry)| match entry {
+        Entry::Happened(record) => Some(&record.what),
+        _ => None,
+    })
+}
+
+fn has_skipped_once(account: &Account) -> bool {
+    events_of(account)
+        .any(|event| matches!(event, EventKind::Answered { name, answer, .. } if name == REPEAT_ONCE && answer == "no"))
+}
+
+/// The changing `on any` blocks outside hosts that a run has finished. An `undo` of the whole run may have reverted any.
+fn find_finished_once(account: &Account) -> Vec<FinishedBlock> {
+    let past = RunHistory::read(account.entries.iter().map(|(_, entry)| entry));
+    let mut candidates = Vec::new();
+    let mut finished = Vec::new();
+    for event in events_of(account) {
+        match event {
             EventKind::NodesChosen {
                 place,
                 mode: FanOut::Any,
                 ..
-            } if place.path.bodies().next().is_none()
-                && !place.path.is_cleanup()
-                && StandardModule::of_file(&place.span.file).is_none()
-                && past.changes().any(|(step, _)| step.is_in(&place.path))
-                && !past.is_unfinished(&place.path) =>
-            {
-                blocks.push(place.path.clone());
+            } if is_outside_hosts(&place.path) && !place.path.is_cleanup() && is_own(place) => {
+                candidates.push(place.path.clone());
             }
-            EventKind::Answered {
-                place, name, answer, ..
-            } if name == REPEAT_ONCE && answer == "no" => blocks.push(place.path.clone()),
+            EventKind::NodeEnded {
+                path,
+                result: StepResult::Done,
+                ..
+            } if candidates.contains(&path.parent()) && past.changes().any(|(step, _)| step.is_in(path)) => {
+                finished.push(FinishedBlock {
+                    path: path.parent(),
+                    changes: own_changes_in(account, path),
+                });
+            }
+            EventKind::CleaningUp { place, .. }
+                if place.path.keyword() == "undo" && is_outside_hosts(&place.path) =>
+            {
+                finished.clear();
+            }
             _ => {}
         }
     }
-    blocks
+    finished
+}
+
+fn is_outside_hosts(path: &StepPath) -> bool {
+    path.bodies().next().is_none()
+}
+
+fn is_own(place: &StepPlace<WrittenSpan>) -> bool {
+    StandardModule::of_file(&place.span.file).is_none() && !place.span.file.starts_with(GENERATED)
+}
+
+fn own_changes_in(account: &Account, body: &StepPath) -> Vec<String> {
+    let changes = events_of(account).filter_map(|event| match event {
+        EventKind::StepEnded {
+            place,
+            what,
+            result: StepResult::Done,
+            ..
+        } if place.path.is_in(body) && place.path.keyword() == "run" && is_own(place) => Some(what.clone()),
+        _ => None,
+    });
+    changes.collect()
 }
 
 /// Whether the run has sent a change to this machine outside the blocks of hosts.

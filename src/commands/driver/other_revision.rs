@@ -58,17 +58,21 @@ impl Interrupted {
         let hosts = Hosts::of(&ledger_of(account));
         let selected = hosts.select(&account.opening);
         let command = write_repetition(account, selected.as_deref(), &self.write_options());
-        let command = command.unwrap_or_else(|| format!("the same `quorate {}`", account.opening.subcommand.join(" ")));
+        let command =
+            command.unwrap_or_else(|| format!("the same `quorate {}`", account.opening.subcommand.join(" ")));
         let mut text = format!(
             "error: run {run} was started by quorate {version}, whose steps this version cannot replay; no host was contacted\n"
         );
         text += &draw_open(account, Paint { coloured: false });
-        text += &format!("\nfinish it with quorate {version}. Or settle what is open, and run:\n  {command}\n");
+        text +=
+            &format!("\nfinish it with quorate {version}. Or settle what is open, and run:\n  {command}\n");
         let finished = &hosts.finished;
         if hosts.is_half_done() {
             text += &format!("that leaves out {finished}, also in any block that the run has not reached\n");
         } else if !finished.is_empty() {
-            text += &format!("that repeats the work on {finished}; remove the finished steps from the runbook first\n");
+            text += &format!(
+                "that repeats the work on {finished}; remove the finished steps from the runbook first\n"
+            );
         }
         if has_local_change(account) {
             text += &format!("{LOCALLY_RUNS_AGAIN}\n");

@@ -14,7 +14,9 @@ use crate::evaluate::{Reply, error_summary};
 use crate::inventory::{NodeName, NodeSet, SecretSource};
 use crate::journal::{RunFailure, RunFailureKind};
 use crate::library::{SERVER_UNIT_PROGRAM, UnitState};
-use crate::plan::{DEFAULT_FAN_OUT, Forecast, INSTALLATION, Plan, PlannedChange, ServiceTarget, UnlistedService, forecast};
+use crate::plan::{
+    DEFAULT_FAN_OUT, Forecast, INSTALLATION, Plan, PlannedChange, ServiceTarget, UnlistedService, forecast,
+};
 use crate::run::{Inspector, Overrides, RunOptions};
 use crate::syntax::ServiceAction;
 use crate::transport::{SshTransport, SystemClock};
@@ -90,7 +92,11 @@ pub(super) async fn find_faults(plan: &Plan, work: &Forecast, transport: &SshTra
         by_node.entry(&change.node).or_default().changes.push(change);
     }
     for (node, command) in &work.root_commands {
-        by_node.entry(node).or_default().root_commands.push(command.clone());
+        by_node
+            .entry(node)
+            .or_default()
+            .root_commands
+            .push(command.clone());
     }
     for unlisted in &work.unlisted {
         by_node.entry(&unlisted.node).or_default().unlisted.push(unlisted);

@@ -78,7 +78,9 @@ pub(crate) fn describe_status(status: &Status) -> String {
             expired: false,
             ..
         } => description.clone(),
-        LockStatus::Held { description, .. } => format!("expired: {description}; a new run needs --take-over"),
+        LockStatus::Held { description, .. } => {
+            format!("expired: {description}; a new run needs --take-over")
+        }
         LockStatus::Unknown { description } => format!("unknown: {description}"),
     };
     let mut text = format!(

@@ -48,9 +48,7 @@ pub(crate) use page::{RunbookPage, escape_blocks, render_page, write_page};
 pub use run_error::RunError;
 pub(crate) use screen::{Paint, neutralise_text};
 pub use show::{describe_account, write_account, write_html, write_markdown};
-pub(crate) use show::{
-    describe_history, draw_open, escape_markdown, ledger_of, write_fenced, write_history,
-};
+pub(crate) use show::{describe_history, draw_open, escape_markdown, ledger_of, write_fenced, write_history};
 pub(crate) use summary::describe_ledger;
 pub(crate) use tables::CsvRecorder;
 pub(crate) use transfer::{Direction, TransferReport};

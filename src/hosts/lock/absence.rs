@@ -12,7 +12,8 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::held::seat_limit;
 use super::holder::plain;
 use crate::inventory::{
-    Absence, Absences, FinishedOnce, Inventory, MissedRun, NodeName, NodeSet, STAND_IN, UNKNOWN, recorded_address,
+    Absence, Absences, FinishedOnce, Inventory, MissedRun, NodeName, NodeSet, STAND_IN, UNKNOWN,
+    recorded_address,
 };
 use crate::library::{LIST_ABSENCES, LOCK_MARK, absence_prefix, file_name};
 use crate::transport::{Outcome, Purpose, Request, Transport};
@@ -79,7 +80,10 @@ fn write_missed(missed: &MissedRun) -> String {
     let Some(FinishedOnce { parameters, blocks }) = &missed.finished else {
         return format!("{MISSED}: {name}\n");
     };
-    format!("{MISSED}: {name}\n{FINISHED}: {parameters} {}\n", blocks.join(" "))
+    format!(
+        "{MISSED}: {name}\n{FINISHED}: {parameters} {}\n",
+        blocks.join(" ")
+    )
 }
 
 fn host_of(file: &str) -> Option<&str> {

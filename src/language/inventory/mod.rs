@@ -25,8 +25,8 @@ mod wildcard;
 mod written;
 
 pub use absence::{
-    Absence, AbsenceCommand, Absences, BACK, LEAVING, FinishedOnce, MissedRun, OUT, PAUSED, STAND_IN, Standing, UNKNOWN,
-    WITHOUT, recorded_address,
+    Absence, AbsenceCommand, Absences, BACK, FinishedOnce, LEAVING, MissedRun, OUT, PAUSED, STAND_IN,
+    Standing, UNKNOWN, WITHOUT, recorded_address,
 };
 pub use ansible_settings::AnsibleSettings;
 pub(crate) use ansible_settings::MERGED;

@@ -27,8 +27,16 @@ impl UnlistedService {
         if !interrupts || !plan.program.is_declared(&service.module) {
             return None;
         }
-        let mut tables = plan.inventory.installation.services.iter();
-        let table = tables.find(|table| table.name == service.name)?;
+        let tables = &plan.inventory.installation.services;
+        let table = tables.iter().find(|table| table.name == service.name)?;
+        // Web hosts and balancers may each have a table for their nginx.
+        let belongs_to_other = tables.iter().any(|other| {
+            let hosts = plan.inventory.group(&other.group);
+            other.unit == table.unit && hosts.is_some_and(|hosts| hosts.contains(node))
+        });
+        if belongs_to_other {
+            return None;
+        }
         Some(UnlistedService {
             node: node.clone(),
             name: table.name.clone(),
@@ -100,7 +108,11 @@ impl Search<'_, '_> {
         let plan = self.resolver.plan;
         let scope = &resolved.scope;
         let action = call.action.node;
-        for target in self.resolver.named_targets(scope, action, &call.arguments).unwrap_or_default() {
+        for target in self
+            .resolver
+            .named_targets(scope, action, &call.arguments)
+            .unwrap_or_default()
+        {
             let members = scope.groups.of(&plan.inventory, &target.service.group);
             if members.is_some_and(|members| !members.contains(node))
                 && let Some(unlisted) = UnlistedService::of(plan, &target, action, node)

@@ -6,7 +6,14 @@ use super::orders::{Order, OrderKind, others_only_look, read_orders};
 use super::own_name;
 
 /// Options that change nothing about what a service does.
-const NEEDLESS: [&str; 6] = ["-q", "--quiet", "--now", "--no-ask-password", "--no-block", "--no-pager"];
+const NEEDLESS: [&str; 6] = [
+    "-q",
+    "--quiet",
+    "--now",
+    "--no-ask-password",
+    "--no-block",
+    "--no-pager",
+];
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct NamedOrder {

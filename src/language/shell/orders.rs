@@ -72,6 +72,7 @@ fn read_parts(text: &str) -> Vec<Part> {
     }
     let carries_order = find_carriers(&reading, &orders);
     let has_choice = chooses_between_units(&reading, &orders);
+    let has_optional = has_optional_order(&reading, &orders);
     let mut parts = Vec::new();
     for (index, own) in orders.into_iter().enumerate() {
         let command = &reading.commands[index];
@@ -86,7 +87,9 @@ fn read_parts(text: &str) -> Vec<Part> {
             part => part,
         }));
     }
-    repeat_as_a_whole(text, &parts).map_or(parts, |order| vec![Part::Order(order)])
+    let has_bound = parts.iter().any(|part| matches!(part, Part::Bound(_)));
+    let whole = repeat_as_a_whole(text, &parts).filter(|_| has_bound || has_optional);
+    whole.map_or(parts, |order| vec![Part::Order(order)])
 }
 
 /// A loop gives one command several orders.
@@ -157,17 +160,22 @@ fn chooses_between_units(reading: &Reading, orders: &[Vec<Part>]) -> bool {
     choices.iter().any(|units| *units != choices[0])
 }
 
+/// Alone, the order of `systemctl restart worker || true` would fail on a host without that unit.
+fn has_optional_order(reading: &Reading, orders: &[Vec<Part>]) -> bool {
+    let mut commands = reading.commands.iter().zip(orders);
+    commands.any(|(command, parts)| {
+        parts.len() == 1 && (command.manner.is_conditional || command.manner.is_alternative)
+    })
+}
+
 fn looks(command: &Simple) -> bool {
     let mut looks = true;
     command.each_way(|words| looks &= matches!(words, [] | ["exit" | "set", ..]) || call_looks(words));
     looks
 }
 
-/// The whole text as one order, if it has a part that cannot run alone, and nothing that must not run twice.
+/// The whole text as one order, if it has nothing that must not run twice.
 fn repeat_as_a_whole(text: &str, parts: &[Part]) -> Option<Order> {
-    if !parts.iter().any(|part| matches!(part, Part::Bound(_))) {
-        return None;
-    }
     let mut whole = Order {
         kind: OrderKind::Reload,
         units: Vec::new(),
@@ -228,12 +236,11 @@ mod tests {
             "systemctl restart app >>/var/log/deploy",
             "systemctl restart app # why",
             "systemctl \\\n  restart app",
-            "systemctl restart app || true",
             "systemctl restart app | tee /tmp/log",
             "systemctl restart app &",
             "{ systemctl restart app; }",
             "(cd /srv/new && systemctl restart app)",
-            "if nginx -t; then systemctl restart app; fi",
+            "if ./has-changed; then systemctl restart app; fi",
             "unit=app; systemctl restart \"$unit\"",
             "echo 'a; b' && systemctl restart app && ./migrate",
         ] {
@@ -252,6 +259,8 @@ mod tests {
             "cd /srv/app && docker compose restart",
             // These only work as a whole.
             "cd app && docker compose restart",
+            "systemctl restart worker || true",
+            "if systemctl is-active -q worker; then systemctl restart worker; fi",
             "systemctl restart \"app@$(hostname -s)\"",
             "systemctl restart apache2 || systemctl restart httpd",
             "echo app | xargs systemctl restart",

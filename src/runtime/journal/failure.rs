@@ -96,6 +96,14 @@ impl RunFailureKind {
         known.unwrap_or(RunFailureKind::Failed)
     }
 
+    /// Whether it is about a step or its host, and leaves the run free to go on elsewhere.
+    pub fn is_of_host(self) -> bool {
+        matches!(
+            self,
+            Self::Failed | Self::Refused | Self::Unreachable | Self::Unknown
+        )
+    }
+
     /// Whether the run has stopped although nothing went wrong.
     pub fn is_pause(self) -> bool {
         matches!(self, RunFailureKind::Paused | RunFailureKind::Interrupted)

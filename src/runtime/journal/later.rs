@@ -1,6 +1,6 @@
 use foldhash::{HashMap, HashSet};
 
-use super::row::{Row, What};
+use super::row::{REPEAT_ONCE, Row, What};
 use crate::transport::StepPath;
 
 /// What stands later in the journal than the row that is looked at.
@@ -47,7 +47,10 @@ impl Later {
             What::Command(command) => {
                 (command.is_kept && (command.is_success() || row.path.keyword() == "on")) || is_history()
             }
-            What::Answer(answered) => answered.answer == "yes" || is_history(),
+            What::Answer(answered) => {
+                let skips_block = answered.name == REPEAT_ONCE && answered.answer == "no";
+                answered.answer == "yes" || skips_block || is_history()
+            }
             What::BodyEnded(is_well) => {
                 *is_well || self.goes_on_after(&row.path) || self.cleaned.contains(&row.path)
             }

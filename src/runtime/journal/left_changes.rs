@@ -15,7 +15,9 @@ pub struct LeftChanges {
 impl LeftChanges {
     pub fn take<S>(&mut self, what: &EventKind<S>) {
         let changed = match what {
-            EventKind::StepStarted { place, command, .. } if self.is_news(&place.path, command.as_deref()) => {
+            EventKind::StepStarted { place, command, .. }
+                if self.is_news(&place.path, command.as_deref()) =>
+            {
                 &place.path
             }
             EventKind::Answered { place, .. } if place.path.keyword() == "manual" => &place.path,

@@ -85,6 +85,7 @@ pub use recorder::Recorder;
 pub(crate) use replay::{Progress, Replay};
 pub use replaying_io::{ReplayOutcome, ReplayingIo};
 pub(crate) use replaying_io::{Retraced, SharedReplies, StillUnknown, Watch};
+pub use row::REPEAT_ONCE;
 pub(crate) use row::{BEFORE_THE_WORK, GOES_FIRST, RETRY, SKIP};
 pub use row::{BLOCK_ENDED, HOST_STATE, STAYS_OUT, TAKEN_OUT_NOTE, WHAT_NOW};
 pub use run_history::RunHistory;

@@ -418,7 +418,10 @@ impl Replay {
         let mut left = self.left.borrow_mut();
         let mut waiting = self.waiting.borrow_mut();
         let has_pauses = waiting.iter().any(|one| one.row.is_none());
-        let until = has_pauses.then(|| left.latest()).flatten();
+        // A host's block may have ended with a pause, after its last answer.
+        let until = has_pauses
+            .then(|| left.latest().max(self.past.last_good_end()))
+            .flatten();
         let next = waiting
             .iter()
             .enumerate()

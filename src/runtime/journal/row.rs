@@ -10,6 +10,8 @@ use crate::transport::{Answer, Decision, Outcome, StepPath, TransportError};
 
 /// The name of the question after a failed step, and two of its answers. They are a part of the journal's format.
 pub const WHAT_NOW: &str = "what-now";
+/// The question whether to repeat a block that runs once. Its no is as final as a yes.
+pub const REPEAT_ONCE: &str = "repeat-once";
 pub(crate) const RETRY: &str = "retry";
 pub(crate) const SKIP: &str = "skip";
 
@@ -51,7 +53,7 @@ pub(super) enum What {
     Answer(Answered),
     /// The body of an `on` on a node begins.
     BodyBegan,
-    /// It ended, well or not.
+    /// It ended: well or with a tolerated failure, or else not.
     BodyEnded(bool),
     /// What a block owes at its end was begun.
     CleaningUp {

@@ -188,6 +188,12 @@ impl RunHistory {
         Some(end.order)
     }
 
+    /// When the last body has ended well.
+    pub(super) fn last_good_end(&self) -> Option<Duration> {
+        let end = self.rows.iter().rfind(|row| row.what == What::BodyEnded(true))?;
+        Some(end.time())
+    }
+
     /// Whether a host has begun a body of this step and not finished it.
     pub fn is_unfinished(&self, step: &StepPath) -> bool {
         let mut bodies = self.rows.iter().filter(|row| row.what == What::BodyBegan);
@@ -318,6 +324,16 @@ impl RunHistory {
             } => {
                 self.take_caught(place);
             }
+            // The run has gone on after this host, even if it has stopped before the next one.
+            EventKind::Caught {
+                place,
+                by: CaughtBy::Tolerated,
+                failure,
+            } => {
+                if let Some(node) = &failure.node {
+                    self.close_failed(&place.path.on(node.as_str()));
+                }
+            }
             EventKind::Branch { place, .. } => {
                 let Some(debt) = &record.debt else { return };
                 let name = (
@@ -354,6 +370,14 @@ impl RunHistory {
             }
             EventKind::RunEnded { exit_code, .. } => self.exit_code = Some(*exit_code),
             _ => {}
+        }
+    }
+
+    /// Makes the end of a body final, so that a resume replays its failure.
+    fn close_failed(&mut self, body: &StepPath) {
+        let mut rows = self.rows.iter_mut();
+        if let Some(end) = rows.rfind(|row| row.what == What::BodyEnded(false) && row.path == *body) {
+            Arc::make_mut(end).what = What::BodyEnded(true);
         }
     }
 

@@ -373,7 +373,10 @@ impl Executor<'_> {
         limit: Duration,
         mut outcome: Result<Option<Outcome>, Interrupt>,
     ) -> Result<Option<Outcome>, Interrupt> {
-        let mut left = self.environment.limit_wait(limit, Duration::ZERO);
+        if self.patience_with_skipped(context).is_some() {
+            return outcome;
+        }
+        let mut left = self.limit_wait(context, limit, Duration::ZERO);
         let mut pause = FIRST_PAUSE;
         let cannot_run = || matches!(act.status.get(), Some(NOT_EXECUTABLE | NOT_FOUND));
         while is_failed(&outcome) && !cannot_run() && !left.is_zero() {

@@ -386,10 +386,13 @@ impl Executor<'_> {
             by: CaughtBy::failed_cleanup(kind),
             failure: failure.clone(),
         });
-        Err(Interrupt::RunFailure(Box::new(match outcome {
+        let failure = match outcome {
             Err(Interrupt::RunFailure(first)) => after_cleanup(*first, failure, kind.word()),
+            // The person has chosen to go on without this host.
+            Err(Interrupt::GivenUp(_)) if failure.kind.is_of_host() => return outcome,
             _ => failure,
-        })))
+        };
+        Err(Interrupt::RunFailure(Box::new(failure)))
     }
 
     /// Whether the `statement` at this place may continue after a failure. It relies on the hosts being as they were,
@@ -411,8 +414,10 @@ impl Executor<'_> {
     /// The failure of a run that has reached its end although cleanups have failed.
     pub(super) fn tolerated_cleanups(&self) -> Option<RunFailure> {
         let state = self.state.borrow();
-        let (_, first) = state.failed_cleanups.first()?;
-        let failures = state.failed_cleanups.iter().map(|(_, failure)| failure);
+        let failed = state.failed_cleanups.iter();
+        let failures = failed.filter(|(path, _)| !self.is_of_skipped_host(path));
+        let failures = failures.map(|(_, failure)| failure);
+        let first = failures.clone().next()?;
         let is_one_node = failures.clone().all(|it| it.node == first.node);
         Some(RunFailure {
             message: Vec::from_iter(failures.map(|it| it.message.as_str())).join("\n"),

@@ -80,9 +80,14 @@ impl Executor<'_> {
         });
         match decision {
             Decision::Retry => Ok(Next::Again),
-            // Outside any node there is none to be passed over, but the step.
-            Decision::Skip if context.node().is_none() => Ok(Next::Further),
-            Decision::Skip => Err(Interrupt::GivenUp(failure.message.clone())),
+            Decision::Skip => {
+                // Outside any node there is none to be passed over, but the step.
+                let Some(node) = context.node() else {
+                    return Ok(Next::Further);
+                };
+                self.stop_waiting_for(node);
+                Err(Interrupt::GivenUp(failure.message.clone()))
+            }
             Decision::Undo | Decision::Stop => {
                 self.decided.set(Some(decision));
                 Err(interrupt)
@@ -119,12 +124,7 @@ impl Executor<'_> {
             && !context.is_caught
             && !self.is_stopping(context)
             && self.decided.get().is_none()
-            && matches!(
-                failure.kind,
-                RunFailureKind::Failed
-                    | RunFailureKind::Refused
-                    | RunFailureKind::Unreachable
-                    | RunFailureKind::Unknown
-            )
+            && self.patience_with_skipped(context).is_none()
+            && failure.kind.is_of_host()
     }
 }

@@ -21,8 +21,14 @@ pub(crate) type CatchUp = Box<dyn Fn(&str, &NodeName) -> Option<String>>;
 /// A run of this machine's journal with the same runbook and parameters.
 pub struct EarlierRun {
     pub run: String,
-    /// The blocks that it has finished, of those that run once for all hosts.
-    pub finished_once: Vec<StepPath>,
+    pub finished_once: Vec<FinishedBlock>,
+}
+
+/// A block that runs once for all hosts, as a journal has it.
+pub struct FinishedBlock {
+    pub path: StepPath,
+    /// The runbook's own commands that it has sent, as they are written.
+    pub changes: Vec<String>,
 }
 
 #[derive(Default)]
@@ -86,12 +92,7 @@ impl RunEnvironment {
 
     pub(super) fn has_changed_paths(&self, node: &NodeName) -> bool {
         let records = self.host_records.borrow();
-        records.get(node).is_some_and(|record| !record.accounts.is_empty())
-    }
-
-    /// The limit of a wait whose condition must hold for so long.
-    pub fn limit_wait(&self, limit: Duration, holding: Duration) -> Duration {
-        self.patience.map_or(limit, |it| limit.min(it + holding))
+        records.get(node).is_some_and(RecordedHost::has_paths)
     }
 
     /// Whether the terminal was closed or SIGTERM has come, so that nobody reads what the run leaves stopped.

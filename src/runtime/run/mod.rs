@@ -66,10 +66,10 @@ mod watch;
 mod watching;
 mod way_back;
 
-pub use absence::{MISSED, REPEAT_ONCE, take_out_first};
+pub use absence::{MISSED, take_out_first};
 pub use cluster_status::survey;
 pub use cluster_status::{ClusterStatus, RoleStatus, WatchedGuard, status_in};
-pub use environment::{EarlierRun, RunEnvironment};
+pub use environment::{EarlierRun, FinishedBlock, RunEnvironment};
 pub use evaluation_cache::EvaluationCache;
 pub use gate::inhibitors::INHIBITED;
 pub use gate::overrides::TAKEN_OUT;

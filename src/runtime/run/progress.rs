@@ -18,8 +18,8 @@ pub(super) trait Waiter {
     fn now(&self) -> Duration;
     /// Zero unless the run was resumed.
     fn resumed_at(&self) -> Duration;
-    /// A limit, as the command line may have changed it.
-    fn limit_wait(&self, limit: Duration) -> Duration;
+    /// A limit, as far as the run has the patience.
+    fn limit_wait(&self, context: &ExecutionContext, limit: Duration) -> Duration;
     fn tell(&self, event: EventKind);
     async fn pause(&self, context: &ExecutionContext, length: Duration);
     /// A pause that Ctrl-C may end.
@@ -57,7 +57,7 @@ impl<'p> Progress<'p> {
             context,
             what: what.to_owned(),
             began: run.now(),
-            limit: run.limit_wait(limit),
+            limit: run.limit_wait(context, limit),
             said: None,
         }
     }

@@ -87,6 +87,7 @@ impl Services<'_, '_> {
     ) -> Result<bool, Interrupt> {
         let began = self.run.now();
         let limit = self.service_limit(target, Some(node)).unwrap_or(ACT_LIMIT);
+        let limit = limit.min(self.run.patience_with_skipped(context).unwrap_or(limit));
         let is_container = self.run.plan.is_container(&target.service, node);
         loop {
             let state = self.unit_state(context, node, target).await?;

@@ -35,6 +35,17 @@ const FOLLOWER_HOLDING: Duration = Duration::from_secs(1);
 const UNMEASURED_LIMIT: Duration = Duration::from_secs(15 * 60);
 
 impl Executor<'_> {
+    /// The limit of a wait whose condition must hold for so long.
+    pub(super) fn limit_wait(
+        &self,
+        context: &ExecutionContext,
+        limit: Duration,
+        holding: Duration,
+    ) -> Duration {
+        let patience = self.patience_with_skipped(context).or(self.environment.patience);
+        patience.map_or(limit, |patience| limit.min(patience + holding))
+    }
+
     /// `wait up to 2h until GUARD holding 5m every 30s as long as GUARD else < … >`
     pub(super) async fn wait(
         &self,
@@ -58,11 +69,22 @@ impl Executor<'_> {
             Some(holding) => self.duration(context, holding).await?,
             None => Duration::ZERO,
         };
-        let limit = self.environment.limit_wait(limit, needed);
+        // A host that is being skipped must still hold for its time, but gets no second chance.
+        let ends_at_bad_look = self.patience_with_skipped(context) == Some(Duration::ZERO);
+        let limit = if ends_at_bad_look {
+            limit
+        } else {
+            self.limit_wait(context, limit, needed)
+        };
         let every = self.interval(context, every.as_ref()).await?;
         let written = describe_test(&test.node);
         let unit = awaited_unit(&written);
         let what = unit.map_or(written.clone(), |it| format!("{it} is active"));
+        if let Some((unit, node)) = unit.zip(context.node())
+            && let Some(cap) = self.watch().cap_of_unit(node, unit)
+        {
+            needed = needed.min(cap);
+        }
         let is_watch = context.hooks.contains(Hook::FirstReturn);
         let is_added = (unit.is_some() || self.plan.program.declared_at(context.span).is_some()) && !is_watch;
         let change = HostChange::of(self, context).filter(|_| is_added && !needed.is_zero());
@@ -197,7 +219,8 @@ impl Executor<'_> {
                 }
                 None => None,
             };
-            if now >= end || is_blind || broken.is_some() {
+            let is_out_of_time = now >= end || (ends_at_bad_look && look == Look::NotYet);
+            if is_out_of_time || is_blind || broken.is_some() {
                 let in_vain = InVain {
                     comment: condition_comment(&self.plan.program, step),
                     what,

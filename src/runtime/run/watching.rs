@@ -45,8 +45,8 @@ impl Waiter for Executor<'_> {
         self.io.clock.resumed_at()
     }
 
-    fn limit_wait(&self, limit: Duration) -> Duration {
-        self.environment.limit_wait(limit, Duration::ZERO)
+    fn limit_wait(&self, context: &ExecutionContext, limit: Duration) -> Duration {
+        self.limit_wait(context, limit, Duration::ZERO)
     }
 
     fn tell(&self, event: EventKind) {
@@ -143,7 +143,7 @@ impl Run for Executor<'_> {
     }
 
     fn is_left_out(&self, node: &NodeName) -> bool {
-        self.is_left_out_host(node)
+        self.goes_on_without(node)
     }
 
     fn roles_of(&self, node: &NodeName) -> Vec<ServiceTarget> {

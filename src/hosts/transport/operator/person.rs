@@ -189,7 +189,9 @@ impl Person for TerminalPerson {
             let line = match self.terminal.read_line().await {
                 Typed::Line(line) => line,
                 // Here a no would let the run go on.
-                Typed::Interrupted if matches!(question.kind, QuestionKind::Unsettled | QuestionKind::Repeat) => {
+                Typed::Interrupted
+                    if matches!(question.kind, QuestionKind::Unsettled | QuestionKind::Repeat) =>
+                {
                     return Answer::Nobody;
                 }
                 Typed::Interrupted => return Answer::No,

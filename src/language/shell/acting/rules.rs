@@ -217,11 +217,7 @@ const RULES: &[Rule] = &[
         "",
         Acts::With("add append change create del delete destroy flush insert replace set"),
     ),
-    (
-        "nft",
-        "",
-        Acts::With("add create delete destroy flush insert replace -f --file"),
-    ),
+    ("nft", "", Acts::By(changes_ruleset)),
     ("ifconfig", "", Acts::By(configures)),
     (
         "iptables ip6tables ebtables arptables",
@@ -424,6 +420,15 @@ fn sets_kernel(words: &[&str]) -> bool {
         .iter()
         .any(|act| has(words, "r", act))
         || operands(words, "r").any(|word| word.contains('='))
+}
+
+/// With `-c`, `nft` only checks what it is given.
+fn changes_ruleset(words: &[&str]) -> bool {
+    let only_checks = has(words, "", "-c") || has(words, "", "--check");
+    let is_told = "add create delete destroy flush insert replace -f --file"
+        .split(' ')
+        .any(|act| has(words, "", act));
+    is_told && !only_checks
 }
 
 fn configures(words: &[&str]) -> bool {

@@ -152,7 +152,7 @@ impl LeftHosts<'_, '_> {
                 && record.state != WITHOUT
                 && !is_repaired
                 && !run.plan.inventory.without.contains(&host)
-                && !run.is_left_out_host(&host)
+                && !run.goes_on_without(&host)
         });
         records
     }

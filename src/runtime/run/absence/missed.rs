@@ -206,5 +206,8 @@ fn remember(missed: &mut Vec<MissedRun>, entry: MissedRun) {
 }
 
 fn count_finished(missed: &MissedRun) -> usize {
-    missed.finished.as_ref().map_or(0, |finished| finished.blocks.len())
+    missed
+        .finished
+        .as_ref()
+        .map_or(0, |finished| finished.blocks.len())
 }

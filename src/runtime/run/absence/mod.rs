@@ -41,7 +41,6 @@ use crate::syntax::Arguments;
 use crate::value::Value;
 pub use missed::MISSED;
 pub(super) use once::OnceBlock;
-pub use once::REPEAT_ONCE;
 use returns::{Returns, blocks_in, blocks_of};
 pub(super) use state::OutState;
 pub(crate) use store::AbsenceStore;

@@ -2,20 +2,24 @@
 //! host up must not repeat it unasked.
 
 use crate::inventory::{Absence, FinishedOnce, MissedRun};
-use crate::journal::{EventKind, RunFailureKind, fingerprint};
-use crate::plan::{OnStep, Step, describe_step, StepKind};
+use crate::journal::{EventKind, REPEAT_ONCE, RunFailureKind, fingerprint};
+use crate::plan::{OnStep, Step, StepKind, describe_step, steps_within};
+use crate::run::EarlierRun;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::transport::{Answer, Question, QuestionKind};
-
-/// The name of that question.
-pub const REPEAT_ONCE: &str = "repeat-once";
 
 /// Such a block, at its place in a run.
 pub(in crate::run) struct OnceBlock<'r, 'w> {
     run: &'r Executor<'w>,
     context: &'r ExecutionContext,
     on: &'r OnStep,
+}
+
+/// A run that has finished the block.
+struct Precedent {
+    run: String,
+    has_same_parameters: bool,
 }
 
 impl<'r, 'w> OnceBlock<'r, 'w> {
@@ -30,18 +34,38 @@ impl<'r, 'w> OnceBlock<'r, 'w> {
         is_once.then_some(OnceBlock { run, context, on })
     }
 
+    /// The steps after its last change. They give the block its value, also if it is skipped.
+    pub fn looking_part(&self) -> OnStep {
+        let after_changes = self
+            .on
+            .body
+            .iter()
+            .rposition(Step::acts)
+            .map_or(0, |last| last + 1);
+        OnStep {
+            body: self.on.body[after_changes..].to_vec(),
+            ..self.on.clone()
+        }
+    }
+
     /// Asks if another run has finished the block.
     pub async fn is_skipped(&self) -> Result<bool, Interrupt> {
         let run = self.run;
         let path = self.context.path.child(REPEAT_ONCE);
         let past = run.resume.past();
         let was_asked = past.is_some_and(|past| past.has_reached(&path));
-        let has_begun = run.is_history(self.context) || past.is_some_and(|past| past.has_reached(&self.context.path));
+        let has_begun =
+            run.is_history(self.context) || past.is_some_and(|past| past.has_reached(&self.context.path));
         let earlier = self.find_earlier_run();
         if !was_asked && (has_begun || earlier.is_none()) {
             return Ok(false);
         }
-        let earlier = earlier.map_or("an earlier run".to_owned(), |name| format!("run {name}"));
+        let has_same_parameters = earlier.as_ref().is_none_or(|earlier| earlier.has_same_parameters);
+        let earlier = match earlier {
+            Some(Precedent { run, .. }) if has_same_parameters => format!("run {run}"),
+            Some(Precedent { run, .. }) => format!("run {run}, with other parameters,"),
+            None => "an earlier run".to_owned(),
+        };
         let found = run.masked(format!("{earlier} has already done `{}`", self.describe()));
         let question = Question {
             kind: QuestionKind::Repeat,
@@ -62,11 +86,15 @@ impl<'r, 'w> OnceBlock<'r, 'w> {
                     what: self.describe(),
                     why: format!("{earlier} has done it"),
                 });
-                self.note_finished();
+                if has_same_parameters {
+                    self.note_finished();
+                }
                 Ok(true)
             }
             _ => {
-                let help = format!("pass --answer {REPEAT_ONCE}=no to skip it, or --answer {REPEAT_ONCE}=yes to repeat it");
+                let help = format!(
+                    "pass --answer {REPEAT_ONCE}=no to skip it, or --answer {REPEAT_ONCE}=yes to repeat it"
+                );
                 Err(self.context.fail(RunFailureKind::Declined, found).with_help(help))
             }
         }
@@ -79,7 +107,28 @@ impl<'r, 'w> OnceBlock<'r, 'w> {
 
     /// Its name in the records of hosts, which every account can read.
     fn name(&self) -> String {
-        fingerprint(self.context.path.as_str())
+        let text = self.written_steps().join("\n");
+        fingerprint(&format!("{}\n{text}", self.context.path.as_str()))
+    }
+
+    /// An edit of one of these makes it another block.
+    fn written_steps(&self) -> Vec<String> {
+        let program = &self.run.plan.program;
+        let written = steps_within(&self.on.body).filter(|step| !program.origin(step.span).is_of_quorate());
+        let leaves = written.filter(|step| match &step.kind {
+            StepKind::Verb { verb, .. } => verb.hook.is_none(),
+            kind => kind.bodies().is_empty(),
+        });
+        leaves
+            .map(|step| self.run.masked(describe_step(&step.kind)))
+            .collect()
+    }
+
+    fn is_finished_by(&self, earlier: &EarlierRun) -> bool {
+        let written = self.written_steps();
+        earlier.finished_once.iter().any(|block| {
+            block.path == self.context.path && block.changes.iter().all(|change| written.contains(change))
+        })
     }
 
     fn describe(&self) -> String {
@@ -91,13 +140,15 @@ impl<'r, 'w> OnceBlock<'r, 'w> {
         words.join("; ")
     }
 
-    /// The id of a run that has finished this block.
-    fn find_earlier_run(&self) -> Option<String> {
+    fn find_earlier_run(&self) -> Option<Precedent> {
         let run = self.run;
         if let Some(earlier) = &run.environment.earlier_run
-            && earlier.finished_once.contains(&self.context.path)
+            && self.is_finished_by(earlier)
         {
-            return Some(earlier.run.clone());
+            return Some(Precedent {
+                run: earlier.run.clone(),
+                has_same_parameters: true,
+            });
         }
         let records: Vec<Absence> = run.environment.absences.borrow().out().cloned().collect();
         let mut done_here = records.iter().filter(|record| {
@@ -105,8 +156,16 @@ impl<'r, 'w> OnceBlock<'r, 'w> {
             run.limit.includes(&host) && !run.plan.inventory.without.contains(&host)
         });
         done_here.find_map(|record| {
-            let missed = record.missed.iter().rfind(|missed| self.is_done_by(missed, record))?;
-            Some(missed.run.clone())
+            let missed = record
+                .missed
+                .iter()
+                .rfind(|missed| self.is_done_by(missed, record))?;
+            let finished = missed.finished.as_ref();
+            Some(Precedent {
+                run: missed.run.clone(),
+                has_same_parameters: finished
+                    .is_none_or(|finished| finished.parameters == name_parameters(run)),
+            })
         })
     }
 
@@ -121,7 +180,8 @@ impl<'r, 'w> OnceBlock<'r, 'w> {
             return true;
         };
         finished.blocks.contains(&self.name())
-            && (finished.parameters == name_parameters(run) || run.left_hosts().is_singled_out(&record.node()))
+            && (finished.parameters == name_parameters(run)
+                || run.left_hosts().is_singled_out(&record.node()))
     }
 }
 

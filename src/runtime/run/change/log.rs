@@ -124,6 +124,9 @@ impl HostChange<'_, '_> {
         if is_copy {
             self.log().note_copy(context, has_succeeded);
         }
+        if has_succeeded && context.is_cleanup && !is_copy && !context.hooks.any(Hook::takes_out) {
+            self.run.allow_start(self.node);
+        }
         if !self.is_own_step() {
             return;
         }

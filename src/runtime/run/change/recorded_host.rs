@@ -14,3 +14,9 @@ pub struct RecordedHost {
     /// Whether the host has a change that was not restored.
     pub has_commit: bool,
 }
+
+impl RecordedHost {
+    pub fn has_paths(&self) -> bool {
+        !self.accounts.is_empty()
+    }
+}

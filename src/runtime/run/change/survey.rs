@@ -51,7 +51,7 @@ pub(in crate::run) async fn survey(
     let mut due = nodes.difference(&out);
     due = due
         .iter()
-        .filter(|it| !run.is_left_out_host(it))
+        .filter(|it| !run.goes_on_without(it))
         .cloned()
         .collect();
     survey.find_inputs(&steps, &due)?;

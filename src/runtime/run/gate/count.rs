@@ -41,6 +41,11 @@ impl Gate<'_, '_> {
         if loss.is_allowed() || (is_rollback && counted.is_surely_down(node)) {
             return Ok(());
         }
+        let down = counted.down.union(&self.tokens_of(target));
+        if Box::pin(self.run.spares_skipped(context, target, &down)).await {
+            // The person has taken a while.
+            return Box::pin(self.ask_budget(context, node, target)).await;
+        }
         let (service, held) = (&target.service.name, self.tokens_of(target));
         let absent = self.absent().counted().intersection(&counted.members);
         let message = counted.refusal(&budget.node, node, service, &held, &absent, &loss);
@@ -160,7 +165,8 @@ impl Gate<'_, '_> {
         let replaced = self.run.state.borrow().gate.tokens.replaced(&target.key());
         let mut members = counted.each_member(&self.absent().with_tokens(target), &replaced);
         let domain = |node: &NodeName| self.domain(budget, node);
-        let without = self.absent().without().intersection(&counted.members);
+        let without = self.absent().without().with_all(&self.run.resume.spared.borrow());
+        let without = without.intersection(&counted.members);
         if without.is_empty() || !self.run.plan.program.shares_load(&target.service) {
             return budget.loss(&members, losing, &domain);
         }

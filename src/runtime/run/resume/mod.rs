@@ -14,7 +14,9 @@ pub(super) mod settle;
 pub(super) mod state_comparison;
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::Duration;
 
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{Replay, RunHistory, SharedReplies};
@@ -31,8 +33,14 @@ pub(super) struct Resume<'w> {
     /// What the journal had when this attempt began.
     past: Option<Rc<RunHistory>>,
     comparison: StateComparison,
-    /// The hosts that a person has skipped after a failure.
+    /// The hosts whose blocks a person has ended: by the answer `skip`, or with a flag of a resume.
     pub skipped: RefCell<NodeSet>,
+    /// Those of them that a person has allowed budgets to count as `--without` does.
+    pub spared: RefCell<NodeSet>,
+    /// Those about which the person has said no.
+    pub not_spared: RefCell<NodeSet>,
+    /// While such a block ends: until when a wait may still go on.
+    patience: RefCell<BTreeMap<NodeName, Duration>>,
     pub recent_guards: recent_guards::RecentGuards,
 }
 
@@ -47,6 +55,12 @@ impl<'w> Resume<'w> {
 
     pub fn past(&self) -> Option<&RunHistory> {
         self.past.as_deref()
+    }
+
+    /// The run works on a skipped host again.
+    fn include(&self, node: &NodeName) {
+        self.skipped.borrow_mut().remove(node);
+        self.spared.borrow_mut().remove(node);
     }
 
     /// Whether people may have changed the cluster: the run was interrupted, or has waited at a failure.

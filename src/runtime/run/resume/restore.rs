@@ -38,7 +38,7 @@ impl Reconciler<'_, '_> {
         let wanted = relied_on.iter().filter(|((node, _), (target, _))| {
             let is_next =
                 context.node() == Some(node) && starts.is_some_and(|it| it.full_key() == target.full_key());
-            !is_next && !self.run.is_left_out_host(node) && self.run.group_of(&target.service).contains(node)
+            !is_next && !self.run.goes_on_without(node) && self.run.group_of(&target.service).contains(node)
         });
         let measured = stream::iter(wanted).map(async |((node, _), (target, as_root))| {
             let there = context.comparing(node, *as_root);
@@ -261,7 +261,7 @@ impl Reconciler<'_, '_> {
         let mut stopped = self.run.state.borrow().stopped.in_order().into_iter();
         stopped.find(|it| {
             it.is_sure
-                && !self.run.is_left_out_host(&it.node)
+                && !self.run.goes_on_without(&it.node)
                 && !settled.contains(&(it.node.clone(), it.target.full_key()))
         })
     }

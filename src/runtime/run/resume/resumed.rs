@@ -175,6 +175,7 @@ impl Reconciler<'_, '_> {
             .resume
             .replay
             .filter(|it| is_due && !it.is_inserting() && (it.is_live() || it.is_exhausted()))
+            .filter(|_| !self.run.is_history(context))
         else {
             return Ok(());
         };

@@ -26,6 +26,8 @@ pub(in crate::run) const OUT_OF_ORDER: &str = "out-of-order";
 pub(super) const MEASURED_AGAIN: &str = "measured-again";
 /// Whether a later block may change a host that a person has skipped.
 pub(super) const INCLUDE_SKIPPED: &str = "include-skipped";
+/// Whether the run goes on although a skipped host uses up a budget.
+pub(super) const WITHOUT_SKIPPED: &str = "without-skipped";
 /// The questions that quorate adds to those of a runbook.
 pub const RESUME_QUESTIONS: [&str; 6] = [
     STOP_AGAIN,

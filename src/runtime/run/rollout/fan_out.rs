@@ -99,6 +99,10 @@ impl Executor<'_> {
         if let Some(once) = &once
             && Box::pin(once.is_skipped()).await?
         {
+            let rest = once.looking_part();
+            if context.is_kept && !rest.body.is_empty() {
+                return Box::pin(self.on(context, &rest)).await;
+            }
             return Ok(Value::unknown("an earlier run has done this block"));
         }
         let watching = self.watching(&self.choosing(context), &on.nodes);
@@ -163,11 +167,11 @@ impl Executor<'_> {
             inner.starts = Some(Rc::new(RefCell::new(Vec::new())));
         }
         if on.any {
-            let outcome = self.on_any(&inner, on, &nodes).await;
+            let outcome = self.on_any(&inner, on, &nodes, once.as_ref()).await;
             let failures = self.ask_started(&inner).await;
             return match (outcome, failures.into_iter().max_by_key(|failure| failure.kind)) {
                 (Ok(_), Some(failure)) => Err(Interrupt::RunFailure(Box::new(failure))),
-                (outcome, _) => outcome.inspect(|_| once.iter().for_each(OnceBlock::note_finished)),
+                (outcome, _) => outcome,
             };
         }
         let mut tally = Tally::default();
@@ -235,7 +239,13 @@ impl Executor<'_> {
 
     /// Probes: the next node is tried when one fails. With an act in the body: the first node that
     /// answers, and no second try.
-    async fn on_any(&self, context: &ExecutionContext, on: &OnStep, nodes: &NodeSet) -> StepOutcome {
+    async fn on_any(
+        &self,
+        context: &ExecutionContext,
+        on: &OnStep,
+        nodes: &NodeSet,
+        once: Option<&OnceBlock<'_, '_>>,
+    ) -> StepOutcome {
         let acts = on.body.iter().any(Step::acts);
         let mut worst: Option<RunFailure> = None;
         let mut candidates = Vec::from_iter(nodes.iter());
@@ -249,6 +259,9 @@ impl Executor<'_> {
             }
             let inner = if acts { context.clone() } else { context.catching() };
             let (result, outcome) = self.on_node(&inner, on, node.clone()).await;
+            if let (StepResult::Done, Some(once)) = (&result, once) {
+                once.note_finished();
+            }
             match result {
                 StepResult::RunFailure(failure) if !acts && is_tolerable(failure.kind) => {
                     if worst.as_ref().is_none_or(|known| known.kind < failure.kind) {

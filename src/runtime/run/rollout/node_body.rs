@@ -101,13 +101,7 @@ impl Executor<'_> {
             Err(Interrupt::Skipped(_)) => self.count_end(context, &node, None),
             Err(Interrupt::RunFailure(failure)) if self.recovery().is_cut_short(failure) => {}
             Err(Interrupt::RunFailure(_)) => self.recovery().give_up(&node),
-            Err(Interrupt::GivenUp(_)) => {
-                self.recovery().give_up(&node);
-                self.resume.skipped.borrow_mut().insert(node.clone());
-                if self.is_runbook {
-                    Box::pin(self.release_skipped(&skipped, &node)).await;
-                }
-            }
+            Err(Interrupt::GivenUp(_)) => self.go_on_without(&skipped, &node).await,
         }
         let (result, outcome) = match outcome {
             Ok(value) => (StepResult::Done, Ok(value)),

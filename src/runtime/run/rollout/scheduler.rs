@@ -20,7 +20,7 @@ use crate::plan::OnStep;
 use crate::run::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use crate::run::executor::Executor;
 use crate::run::gate::forecast::Obstacle;
-use crate::run::gate::overrides::TAKEN_OUT;
+use crate::run::gate::overrides::{TAKEN_OUT, budget_name};
 use crate::run::watch::Leaving;
 use crate::transport::StepPath;
 use crate::value::{Column, Row, Type, Value, write_duration};
@@ -179,9 +179,15 @@ impl Executor<'_> {
 impl Scheduler<'_, '_> {
     async fn run(&mut self) {
         loop {
+            if self.executor.is_replaying() && self.queue.busy.is_empty() {
+                self.recall_spared().await;
+            }
             self.start_journaled();
             let is_idle = self.queue.busy.is_empty() && !self.is_looking;
             if self.is_open().await {
+                if is_idle && !self.is_stale {
+                    self.offer_to_spare_skipped().await;
+                }
                 if !self.plan_next_look(is_idle) {
                     return self.give_up();
                 }
@@ -219,6 +225,29 @@ impl Scheduler<'_, '_> {
                 false
             }
             _ => true,
+        }
+    }
+
+    /// A host that a person has skipped may be all that leaves no room in a budget.
+    async fn offer_to_spare_skipped(&mut self) {
+        for (role, group) in &self.fleet.roles {
+            let budget = Some(budget_name(&role.service));
+            let mut waiting = self.queue.waiting.iter();
+            let is_in_the_way = waiting.any(|node| {
+                self.obstacles
+                    .get(node)
+                    .is_some_and(|(obstacle, _)| obstacle.name == budget)
+            });
+            if is_in_the_way {
+                self.is_stale |= self.executor.spares_skipped(self.context, role, group).await;
+            }
+        }
+    }
+
+    /// A replay has no obstacles to go by, only the answers in the journal.
+    async fn recall_spared(&self) {
+        for (role, group) in &self.fleet.roles {
+            self.executor.spares_skipped(self.context, role, group).await;
         }
     }
 

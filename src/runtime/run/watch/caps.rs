@@ -4,15 +4,16 @@ use std::time::Duration;
 
 use super::Watch;
 use super::excuses::Excuses;
-use super::watched::Watched;
+use super::watched::{Subject, Watched};
 use crate::check::meet;
 use crate::inventory::{DeclaredService, NodeName};
 
 impl<'r> Watch<'r> {
     /// The longest that the run waits for this unit to crash, if the inventory says so.
-    pub(super) fn cap_of_unit(&self, node: &NodeName, unit: &str) -> Option<Duration> {
+    pub fn cap_of_unit(&self, node: &NodeName, unit: &str) -> Option<Duration> {
         let name = unit.trim_end_matches(".service");
-        let is_named = |service: &&DeclaredService| service.unit.as_ref().is_some_and(|own| meet(own, name));
+        let is_named =
+            |service: &&DeclaredService| meet(service.unit.as_ref().unwrap_or(&service.name), name);
         let mut owners: Vec<&DeclaredService> = self.declared_on(node).filter(is_named).collect();
         if owners.is_empty() {
             // A service without a unit stands for whatever else runs on its hosts.
@@ -27,6 +28,14 @@ impl<'r> Watch<'r> {
     }
 
     pub(super) fn cap_of(&self, node: &NodeName, watched: &Watched) -> Option<Duration> {
+        // A table without a unit is watched by its `works` alone.
+        if let Subject::Service(target) = &watched.subject
+            && watched.units.is_empty()
+            && self.plan.program.is_declared(&target.service.module)
+        {
+            let mut tables = self.declared_on(node);
+            return tables.find(|table| table.name == target.service.name)?.watch;
+        }
         let caps = watched.units.iter().map(|unit| self.cap_of_unit(node, unit));
         caps.collect::<Option<Vec<_>>>()?.into_iter().max()
     }

@@ -61,9 +61,7 @@ impl Passes {
 
     /// A host that has passed a `watch` has not passed it for a later change.
     pub fn forget_watches_of(&mut self, node: &NodeName) {
-        let is_own = |trial: &Trial, hosts: &BTreeSet<NodeName>| {
-            trial.is_watch() && hosts.contains(node)
-        };
+        let is_own = |trial: &Trial, hosts: &BTreeSet<NodeName>| trial.is_watch() && hosts.contains(node);
         if self.0.iter().any(|(trial, hosts)| is_own(trial, hosts)) {
             Rc::make_mut(&mut self.0).retain(|trial, hosts| !is_own(trial, hosts));
         }
