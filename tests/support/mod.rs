@@ -159,6 +159,11 @@ pub fn is_thinly_sampled(case: impl std::fmt::Display) -> bool {
     is_full() || is_one_in(12, case)
 }
 
+/// Whether a slow case is tried: always with `QUORATE_SLOW`, which CI sets, and otherwise as a sample.
+pub fn is_sampled_outside_ci(case: impl std::fmt::Display) -> bool {
+    std::env::var_os("QUORATE_SLOW").is_some() || is_sampled(case)
+}
+
 /// Whether a case is among the one in `count` that the seed chooses, also where no seed is set.
 pub fn is_one_in(count: u8, case: impl std::fmt::Display) -> bool {
     let seed = std::env::var(SAMPLE).unwrap_or_default();

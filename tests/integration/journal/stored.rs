@@ -1,6 +1,6 @@
 //! What the releases have stored: journals, exports, an archive, a notice and what hosts keep. `record` beside each set made them.
 //!
-//! All of it opens. Only the unfinished runs of the current revision resume.
+//! All of it opens. No release has the current revision, so `resume` hands each unfinished run over.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,8 +16,15 @@ use crate::support::{
 };
 
 /// The releases whose runs cannot be replayed, with how many journals each has left.
-const OLDER: [(&str, usize); 4] = [("first", 1), ("second", 5), ("third", 8), ("fourth", 7)];
-const CURRENT: [(&str, usize); 3] = [("fifth", 6), ("sixth", 5), ("seventh", 5)];
+const OLDER: [(&str, usize); 7] = [
+    ("first", 1),
+    ("second", 5),
+    ("third", 8),
+    ("fourth", 7),
+    ("fifth", 6),
+    ("sixth", 5),
+    ("seventh", 5),
+];
 
 /// The folders of a release that have a journal, for `stored_run`.
 fn cases((release, count): (&str, usize)) -> Vec<String> {
@@ -118,19 +125,14 @@ fn open_export_import_and_archive(release: (&str, usize)) {
             // An export adds an entry of its own.
             assert_eq!(imported.get(..stored.len()), Some(&*stored), "{export}");
         }
-        // Only a run that can still be resumed stays in the journal.
-        assert_eq!(archive(&place, &run).is_some(), !CURRENT.contains(&release));
+        // Only a run that can still be resumed would stay in the journal.
+        assert!(archive(&place, &run).is_some());
     }
 }
 
 #[test]
 fn runs_of_older_releases_open_export_import_and_archive() {
     OLDER.into_iter().for_each(open_export_import_and_archive);
-}
-
-#[test]
-fn runs_of_the_current_revision_open_export_import_and_archive() {
-    CURRENT.into_iter().for_each(open_export_import_and_archive);
 }
 
 #[test]
@@ -179,42 +181,6 @@ fn resume(place: &Place, case: &str, flags: &[&str]) -> Told {
 }
 
 #[test]
-fn resume_finishes_the_runs_of_the_current_revision() {
-    for (release, _) in CURRENT {
-        resume_runs_of(release);
-    }
-}
-
-fn resume_runs_of(release: &str) {
-    for (name, flags, added) in [
-        ("shipped", &[][..], "restart nginx\n"),
-        ("every_step", &[], "start web\nno-undo\nfinally\nend\n"),
-        ("parked", &[], "restart web\ndone-b\n"),
-        ("unanswered", &["--answer", "disk=yes"], "start web\n"),
-        ("overridden_restart", &[], "leave-b\nrestart web\n"),
-    ] {
-        // The same run continues each time, as if nobody had before.
-        remove_notices(&format!("{release}-{name}"));
-        let case = format!("{release}_release/{name}/killed");
-        let place = stored_run(&case);
-        let (before, run) = (place.read("log"), place.name());
-        resume(&place, &case, flags).ends(0);
-        assert_eq!(place.read("log"), before + added, "{name}");
-        assert!(archive(&place, &run).is_some(), "{name}");
-    }
-}
-
-#[test]
-fn resume_finishes_an_export_of_the_fifth_release() {
-    remove_notices("fifth-archived");
-    let case = "fifth_release/archived";
-    let place = stored_run(case);
-    fs::remove_dir_all(place.path("journal")).expect("it is there");
-    resume(&place, case, &["--from", "run.json"]).ends(0);
-    assert_eq!(place.read("log"), "done-a\ndone-b\n");
-}
-
-#[test]
 #[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
 fn changes_that_a_host_keeps_are_taken_back_or_finished() {
     require_user_namespaces();
@@ -226,14 +192,7 @@ fn changes_that_a_host_keeps_are_taken_back_or_finished() {
         ("finished", "of-a-colleague", &by_id, "before", "restart web\n"),
         // The service never read the new files.
         ("killed", "journal", "roll-back", "before", ""),
-        // To quorate, an unpacked local file is another file.
-        (
-            "killed",
-            "journal",
-            "resume --accept-changes",
-            "after",
-            "restart web\n",
-        ),
+        ("killed", "journal", "run a.runbook", "after", "restart web\n"),
         (
             "killed",
             "of-a-colleague",
@@ -287,20 +246,28 @@ fn resume_changes_nothing_in_runs_of_older_releases() {
 }
 
 #[test]
-fn resume_changes_no_host_for_an_export_of_the_first_release() {
-    let place = stored_run("first_release");
-    fs::remove_dir_all(place.path("journal")).expect("it is there");
-    let before = host_files(&place);
-    offered_command(resume(&place, "first_release", &["--from", "run.json"]).ends(2));
-    assert_eq!(host_files(&place), before);
+fn resume_changes_no_host_for_an_export_of_an_older_release() {
+    for case in ["first_release", "fifth_release/archived"] {
+        let place = stored_run(case);
+        fs::remove_dir_all(place.path("journal")).expect("it is there");
+        let before = host_files(&place);
+        offered_command(resume(&place, case, &["--from", "run.json"]).ends(2));
+        assert_eq!(host_files(&place), before);
+    }
 }
 
 #[test]
 fn command_for_an_older_run_works_on_the_remaining_hosts() {
-    remove_notices("fourth-parked");
-    let case = "fourth_release/parked/killed";
+    for release in ["fourth", "fifth", "sixth", "seventh"] {
+        finish_paused_run_of(release);
+    }
+}
+
+fn finish_paused_run_of(release: &str) {
+    remove_notices(&format!("{release}-parked"));
+    let case = &format!("{release}_release/parked/killed");
     let place = stored_run(case);
-    let runbook = data("stored/fourth_release/parked/start/a.runbook");
+    let runbook = data(&format!("stored/{release}_release/parked/start/a.runbook"));
     fs::copy(runbook, place.path("a.runbook")).expect("it is in the repository");
     let before = place.read("log");
     assert_eq!(before, "restart web\ndone-a\n");

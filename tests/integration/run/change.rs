@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use std::fs;
 use std::path::Path;
 
+use super::axes::{Pair, QUICK_TABLES, STOPS, Stop, Table, count_missing, pairs_of, vary};
 use crate::pty::Terminal;
 use crate::support::{
     NAMESPACES, PROGRAM, data, is_sampled, is_thinly_sampled, path_without_ports, require_user_namespaces,
@@ -23,10 +24,13 @@ const CUTS: [&str; 3] = ["before-restart", "check", "rollback"];
 /// What the operator does next: a resume, the same command, the same without the journal, or the same with the old source.
 const SEQUELS: [&str; 4] = ["resume", "again", "elsewhere", "reverted"];
 
-pub(super) const INVENTORY: &str = "name = 'change'\n[groups]\nweb = 'w[1-2]'\nquorate_lock = 'w1'\n\
-    [nodes.w1]\nconnection = 'local'\nenvironment.HOST = 'w1'\n[nodes.w2]\nconnection = 'local'\nenvironment.HOST = 'w2'\n\
-    [services.shop]\non = 'web'\nunit = 'shop'\nworks = 'shop works'\nleave = 'shop leave'\nback = 'shop back'\n\
-    watch = '2s'\nstart-limit = '2s'\n";
+const HOSTS: &str = "name = 'change'\n[groups]\nweb = 'w[1-2]'\nquorate_lock = 'w1'\n\
+    [nodes.w1]\nconnection = 'local'\nenvironment.HOST = 'w1'\n[nodes.w2]\nconnection = 'local'\nenvironment.HOST = 'w2'\n";
+
+pub(super) fn inventory(table: Table) -> String {
+    let keys = table.keys("shop", "2s");
+    format!("{HOSTS}[services.shop]\non = 'web'\nworks = 'shop works'\nstart-limit = '2s'\n{keys}")
+}
 
 #[derive(Debug, Clone, Copy)]
 struct Row {
@@ -37,9 +41,39 @@ struct Row {
     place: &'static str,
     /// With a cut, `way` is one of the sequels.
     cut: Option<&'static str>,
+    /// The fault and the kill spare the hosts before this one.
+    stop: Stop,
+    table: Table,
 }
 
+const PLAIN: Row = Row {
+    change: "copy",
+    effect: "restart",
+    fault: "none",
+    way: "runbook",
+    place: "block",
+    cut: None,
+    stop: Stop::First,
+    table: Table::Watched,
+};
+
 impl Row {
+    fn stops_on(self) -> &'static str {
+        match self.stop {
+            Stop::First => "w1",
+            Stop::Later => "w2",
+        }
+    }
+
+    fn is_spared(self, host: &str) -> bool {
+        host < self.stops_on()
+    }
+
+    /// The budget refuses a restart while the other host is down.
+    fn is_refused_by_budget(self) -> bool {
+        (self.fault, self.effect) == ("refusal", "restart")
+    }
+
     fn runbook(self) -> String {
         let mut steps = Vec::new();
         if self.effect == "script" {
@@ -83,9 +117,15 @@ impl Row {
                 effect
             },
         );
+        let test = match self.stop {
+            Stop::First => "false",
+            Stop::Later => "test $node = w1",
+        };
+        let failing_step = format!(r#"run "{test}""#);
+        let failing_guard = format!(r#"require (succeeds "{test}")"#);
         steps.extend(match self.fault {
-            "step" => Some(r#"run "false""#),
-            "refusal" if self.effect != "restart" => Some(r#"require (succeeds "false")"#),
+            "step" => Some(failing_step.as_str()),
+            "refusal" if self.effect != "restart" => Some(failing_guard.as_str()),
             "time-limit" => Some(r#"run "shop hang" limit=1s"#),
             _ => None,
         });
@@ -111,18 +151,19 @@ impl Row {
         let write =
             |name: &str, text: &str| fs::write(folder.path().join(name), text).expect("it is writable");
         fs::create_dir(folder.path().join("state")).expect("it is writable");
-        write("cluster.toml", INVENTORY);
+        write("cluster.toml", &inventory(self.table));
+        write("state/stops-on", &format!("{}\n", self.stops_on()));
         // With the fault `same`, the first host has its file already.
         let is_same = format!("{} and inventory_hostname == 'w1'", self.fault == "same");
         write("conf.j2", &format!("{{{{ 'old' if {is_same} else 'new' }}}}\n"));
         write("state/cut", &format!("{}\n", self.cut.unwrap_or_default()));
         write("work.runbook", &self.runbook());
-        // The budget refuses a restart while the other host is down.
-        let is_budget = (self.fault, self.effect) == ("refusal", "restart");
-        write(
-            "state/fault",
-            &format!("{}\n", if is_budget { "peer" } else { self.fault }),
-        );
+        let fault = if self.is_refused_by_budget() {
+            "peer"
+        } else {
+            self.fault
+        };
+        write("state/fault", &format!("{fault}\n"));
         if self.way == "copy" {
             write("state/live", "");
         }
@@ -203,7 +244,9 @@ impl Row {
             ("same", _) => ["old", "new"],
             // There is always another line, so a flaw is only shown.
             ("none", _) | ("flaw", "prompt") => ["new", "new"],
+            ("time-limit", _) if self.stop == Stop::Later => ["new", "out"],
             ("time-limit", _) => ["out", "old"],
+            _ if self.stop == Stop::Later => ["new", "old"],
             _ => ["old", "old"],
         };
         if found != expected || !read("harm").is_empty() {
@@ -223,25 +266,26 @@ impl Row {
         }
         let is_good = self.fault == "none" || self.way == "reverted";
         let has_failing_step = ["step", "refusal", "time-limit"].contains(&self.fault);
-        if has_succeeded != (is_good && !has_failing_step) {
-            return Err(format!("quorate has succeeded: {has_succeeded}"));
-        }
-        // A new run finds the flaw in its first reading of w1. So it commits there, and stops at w2.
+        // A new run finds the flaw in its first reading of that host. So it commits there, and stops at the next one.
         let is_rerun = ["again", "elsewhere"].contains(&self.way);
         let hides_flaw = self.fault == "flaw" && is_rerun && self.cut != Some("rollback");
+        if has_succeeded != ((is_good && !has_failing_step) || (hides_flaw && self.stop == Stop::Later)) {
+            return Err(format!("quorate has succeeded: {has_succeeded}"));
+        }
         let may_commit = self.fault == "none" || hides_flaw;
         if read("old-at-cut").is_empty() || (!may_commit && read("old-at-end").is_empty()) {
-            return Err("the old file of w1 is lost".to_owned());
+            return Err(format!("the old file of {} is lost", self.stops_on()));
         }
         for host in ["w1", "w2"] {
             let conf = read(&format!("{host}/conf"));
             let disk = format!("{conf} {}", read(&format!("{host}/link")));
             let running = read(&format!("{host}/running"));
             // Beside a command that may still run, nothing is rolled back.
-            if self.fault == "time-limit" && host == "w1" {
+            if self.fault == "time-limit" && host == self.stops_on() {
                 continue;
             }
-            let is_new = (self.fault == "none" && self.way != "reverted") || (hides_flaw && host == "w1");
+            let has_passed = self.fault == "none" || self.is_spared(host);
+            let is_new = (has_passed && self.way != "reverted") || (hides_flaw && host == self.stops_on());
             let expected = if is_new { "new" } else { "old" };
             // Only a run that has failed before its restart cannot know what the host runs. The host then remembers.
             let is_remembered = !has_succeeded && !read("notes").is_empty();
@@ -258,7 +302,6 @@ impl Row {
 
     /// Whether the first run comes to the cut, and the sequel can end well.
     fn is_possible(self) -> bool {
-        let is_budget = (self.fault, self.effect) == ("refusal", "restart");
         let is_reached = match self.cut {
             Some("check") => ["none", "works", "watch", "flaw"].contains(&self.fault),
             // The stand-in cuts at a `mv`.
@@ -267,18 +310,28 @@ impl Row {
         };
         // The old source does not take a command back.
         let has_source = self.change != "both" && !PATH_CHANGES.contains(&self.change);
-        is_reached && !is_budget && (has_source || self.way != "reverted")
+        is_reached && !self.is_refused_by_budget() && (has_source || self.way != "reverted")
     }
 
-    fn pairs(self) -> Vec<[(usize, &'static str); 2]> {
+    /// The same row on each host and with each table, as far as its fault shows there before the commit.
+    fn variants(self) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for stop in STOPS {
+            rows.extend(QUICK_TABLES.map(|table| Row { stop, table, ..self }));
+        }
+        rows.retain(|row| match row.fault {
+            "watch" => row.stop == Stop::First && row.table != Table::Unwatched,
+            _ => row.stop == Stop::First || !row.is_refused_by_budget(),
+        });
+        rows
+    }
+
+    fn pairs(self) -> Vec<Pair> {
         let cut = self.cut.unwrap_or_default();
         let values = [self.change, self.effect, self.fault, self.way, self.place, cut];
-        let values: Vec<_> = values.into_iter().enumerate().collect();
-        let mut pairs = Vec::new();
-        for (axis, one) in values.iter().enumerate() {
-            pairs.extend(values[axis + 1..].iter().map(|other| [*one, *other]));
-        }
-        pairs
+        let mut values = values.map(str::to_owned).to_vec();
+        values.extend([format!("{:?}", self.stop), format!("{:?}", self.table)]);
+        pairs_of(&values)
     }
 }
 
@@ -305,6 +358,7 @@ fn cut_rows() -> Vec<Row> {
                             way,
                             place,
                             cut: Some(cut),
+                            ..PLAIN
                         }));
                     }
                 }
@@ -312,17 +366,18 @@ fn cut_rows() -> Vec<Row> {
         }
     }
     all.retain(|row| row.is_possible());
-    let mut missing: HashSet<_> = all.iter().flat_map(|row| row.pairs()).collect();
+    let all: Vec<(Row, Vec<Pair>)> = all.into_iter().map(|row| (row, row.pairs())).collect();
+    let mut missing: HashSet<Pair> = all.iter().flat_map(|(_, pairs)| pairs.clone()).collect();
     let mut rows = Vec::new();
     while !missing.is_empty() {
-        let gain = |row: &&Row| row.pairs().iter().filter(|pair| missing.contains(*pair)).count();
-        let best = *all.iter().max_by_key(gain).expect("there are rows");
-        for pair in best.pairs() {
-            missing.remove(&pair);
+        let best = all.iter().max_by_key(|(_, pairs)| count_missing(pairs, &missing));
+        let (row, pairs) = best.expect("there are rows");
+        for pair in pairs {
+            missing.remove(pair);
         }
-        rows.push(best);
+        rows.push(row.variants());
     }
-    rows
+    vary(&rows, Row::pairs)
 }
 
 fn rows() -> Vec<Row> {
@@ -337,11 +392,13 @@ fn rows() -> Vec<Row> {
                     fault,
                     way,
                     place: PLACES[(one + two + three + four) % PLACES.len()],
-                    cut: None,
+                    ..PLAIN
                 }));
             }
         }
     }
+    let variants: Vec<Vec<Row>> = rows.into_iter().map(Row::variants).collect();
+    let mut rows = vary(&variants, Row::pairs);
     rows.retain(|row| is_thinly_sampled(format!("{row:?}")));
     rows.extend(
         cut_rows()
@@ -352,18 +409,20 @@ fn rows() -> Vec<Row> {
         change: "template",
         effect,
         fault: "same",
-        way: "runbook",
-        place: "block",
-        cut: None,
+        ..PLAIN
     }));
     // `quorate copy` has no further step, so only a service that reads its files by itself can fail.
     rows.extend(["none", "works", "flaw"].map(|fault| Row {
-        change: "copy",
         effect: "none",
         fault,
         way: "copy",
-        place: "block",
-        cut: None,
+        ..PLAIN
+    }));
+    rows.extend(STOPS.map(|stop| Row {
+        way: "resume",
+        stop,
+        table: Table::UsualWatch,
+        ..PLAIN
     }));
     let wanted = std::env::var("QUORATE_ROWS").unwrap_or_default();
     rows.retain(|row| format!("{row:?}").contains(&wanted));

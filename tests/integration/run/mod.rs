@@ -1,5 +1,6 @@
 //! The interpreter: cleanups, probes, and how a host leaves and returns.
 
+mod axes;
 mod change;
 mod cleanups;
 mod gate;

@@ -5,7 +5,8 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use super::change::INVENTORY;
+use super::axes::Table;
+use super::change::inventory;
 use crate::support::{NAMESPACES, PROGRAM, data, is_full, path_without_ports, require_user_namespaces};
 
 #[derive(Debug, Clone, Copy)]
@@ -119,7 +120,13 @@ impl Row {
             let steps = steps.replace('@', "state/$node/tree");
             format!("on web serially < {steps}; if changed < restart shop > >\n")
         };
-        write("cluster.toml", &INVENTORY.replace("watch = '2s'", "watch = '0s'"));
+        // A resume must remember the watch of the first host.
+        let table = if self.event.name == "killed" {
+            Table::Watched
+        } else {
+            Table::Unwatched
+        };
+        write("cluster.toml", &inventory(table));
         write("work.runbook", &runbook(self.change.steps));
         write("later.runbook", &runbook(r#"copy "later.runbook" to "@/conf""#));
         write("edit", self.change.edit);

@@ -11,25 +11,29 @@
 //! * The other lines are the host's reading, as in `tests/data/host_differences.txt`. `$began` is the time of that change.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use quorate::journal::{Entry, Event, EventKind, Journal, Opening, Recorder, Resumption, RunJournal};
-use quorate::run::{JournalOptions, RunOutcome, run_journaled};
+use quorate::journal::{
+    Entry, Event, EventKind, Journal, Opening, Pausing, Recorder, Resumption, RunJournal,
+};
+use quorate::run::{JournalOptions, RunEnvironment, RunOutcome, run_journaled_in};
 use quorate::simulator::SimulatedCluster;
 use quorate::transport::{Answers, Clock, Io, Outcome, Purpose, Request, Transport, TransportError};
-use quorate::{InventoryChoice, Plan, Project, RunOptions};
+use quorate::{Ending, InventoryChoice, Plan, Project, RunOptions};
 
-use crate::support::{compare_golden, data, files_below};
+use crate::support::{compare_golden, data, files_below, is_sampled, is_thinly_sampled};
 
 /// Of each host at the start of a run, in seconds.
 const UPTIME: u64 = 1000;
 /// Each command takes so long, so that the order of concurrent hosts shows in the times.
 const ROUND_TRIP: Duration = Duration::from_millis(100);
+const NEVER: Duration = Duration::from_hours(1);
+const PAUSED: u8 = 9;
 const READINGS: [&str; 3] = [
     ": read the state of the host",
     ": look at what runs",
@@ -77,6 +81,14 @@ impl Hosts<'_> {
         let mut own = changes.iter().filter(|change| change.host == host);
         own.rfind(|change| change.command.contains(text))
             .map(|change| change.at)
+    }
+
+    fn changes_by_host(&self) -> BTreeMap<String, Vec<String>> {
+        let mut changes = BTreeMap::<String, Vec<String>>::new();
+        for change in self.changes.take() {
+            changes.entry(change.host).or_default().push(change.command);
+        }
+        changes
     }
 
     /// The lines of the scene that a host shows now.
@@ -183,6 +195,22 @@ fn note(trace: &RefCell<String>, at: Duration, line: &str) {
     writeln!(trace.borrow_mut(), "{:.1} {}", at.as_secs_f32(), line.trim_end()).expect("a text can grow");
 }
 
+/// How an attempt ends, unless the run is over by then.
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Stop {
+    KilledAfter(Duration),
+    PausedAfterHost,
+}
+
+/// What a run and its resumes have done.
+struct Story {
+    trace: String,
+    /// The commands that each host has got.
+    changes: BTreeMap<String, Vec<String>>,
+    resumes: usize,
+    ending: Ending,
+}
+
 struct Case<'t> {
     project: Project,
     plan: Plan,
@@ -210,8 +238,8 @@ impl<'t> Case<'t> {
         }
     }
 
-    /// Returns `None` if the run is still at work after `limit`.
-    async fn run(&self, hosts: &Hosts<'_>, journal: RunJournal, limit: Duration) -> Option<RunOutcome> {
+    /// Returns `None` if the run is killed.
+    async fn run(&self, hosts: &Hosts<'_>, journal: RunJournal, stop: Stop) -> Option<RunOutcome> {
         let person = Answers {
             yes: true,
             // So it also agrees to an outage.
@@ -236,16 +264,26 @@ impl<'t> Case<'t> {
             trace: hosts.trace,
         };
         let options = RunOptions::default();
-        let running = pin!(run_journaled(&self.plan, io, &options, keeping, &mut notes));
-        match select(running, hosts.clock.sleep(limit)).await {
-            Either::Left((outcome, _)) => Some(outcome.expect("the journal can be read")),
-            Either::Right(_) => None,
-        }
+        let environment = RunEnvironment::default();
+        environment.pausing.replace(Pausing {
+            after_hosts: (stop == Stop::PausedAfterHost).then_some(1),
+            ..Pausing::default()
+        });
+        let limit = match stop {
+            Stop::KilledAfter(time) => time,
+            Stop::PausedAfterHost => NEVER,
+        };
+        let running = run_journaled_in(&self.plan, io, (&options, &environment), keeping, &mut notes);
+        let Either::Left((outcome, _)) = select(pin!(running), hosts.clock.sleep(limit)).await else {
+            return None;
+        };
+        journal.borrow_mut().commit(true).expect("it can be written");
+        Some(outcome.expect("the journal can be read"))
     }
 }
 
-fn trace_of(text: &str) -> String {
-    const NEVER: Duration = Duration::from_hours(1);
+/// Runs a case, and resumes it after each of the `stops`. Without any, the case says whether it is killed.
+fn tell(text: &str, stops: &[Stop]) -> Result<Story, String> {
     let folder = tempfile::tempdir().expect("a folder");
     let case = Case::read(text, folder.path());
     let open_journal = || Journal::open(&folder.path().join("journal")).expect("it opens");
@@ -263,35 +301,116 @@ fn trace_of(text: &str) -> String {
         run: "run".to_owned(),
         ..Opening::default()
     };
-    let journal = open_journal().begin(opening).expect("it begins");
-    let first = cluster.block_on(case.run(&hosts, journal, case.killed_at.unwrap_or(NEVER)));
-    let outcome = first.or_else(|| {
-        note(&trace, clock.now(), "killed and resumed");
-        let mut journal = open_journal().go_on("run").expect("it can be resumed");
+    let mut stops = stops.to_vec();
+    if stops.is_empty() {
+        stops.extend(case.killed_at.map(Stop::KilledAfter));
+    }
+    stops.push(Stop::KilledAfter(NEVER));
+    let mut journal = open_journal().begin(opening).expect("it begins");
+    for (resumes, stop) in stops.into_iter().enumerate() {
+        match cluster.block_on(case.run(&hosts, journal, stop)) {
+            None => note(&trace, clock.now(), "killed and resumed"),
+            Some(RunOutcome::Ended(ending))
+                if ending.exit_code == PAUSED && stop == Stop::PausedAfterHost =>
+            {
+                note(&trace, clock.now(), "paused and resumed");
+            }
+            Some(RunOutcome::Ended(ending)) => {
+                note(&trace, clock.now(), &describe(&ending));
+                return Ok(Story {
+                    trace: trace.take(),
+                    changes: hosts.changes_by_host(),
+                    resumes,
+                    ending,
+                });
+            }
+            Some(other) => return Err(format!("{other:?}\n{}", trace.take())),
+        }
+        journal = open_journal().go_on("run").expect("it can be resumed");
         journal.push(&Entry::Resumed(Resumption::default()));
         journal.commit(true).expect("it can be written");
-        cluster.block_on(case.run(&hosts, journal, NEVER))
-    });
-    let Some(RunOutcome::Ended(ending)) = outcome else {
-        panic!("the run has not ended: {outcome:?}");
-    };
-    let failed = ending.failure.and_then(|failure| failure.node);
+    }
+    Err(format!("the run has not ended\n{}", trace.take()))
+}
+
+fn describe(ending: &Ending) -> String {
+    let failed = ending.failure.as_ref().and_then(|failure| failure.node.as_ref());
     let failed = failed.map(|node| format!(" on {node}")).unwrap_or_default();
-    note(&trace, clock.now(), &format!("exit {}{failed}", ending.exit_code));
-    trace.take()
+    format!("exit {}{failed}", ending.exit_code)
+}
+
+/// Each file with its text.
+fn cases() -> BTreeMap<PathBuf, String> {
+    let mut cases = BTreeMap::new();
+    for file in files_below(&data("golden/watch")) {
+        if file.extension().is_some_and(|extension| extension == "case") {
+            let text = std::fs::read_to_string(&file).expect("it is text");
+            cases.insert(file, text);
+        }
+    }
+    assert!(!cases.is_empty());
+    cases
 }
 
 #[test]
 fn each_case_leaves_its_trace() {
-    let mut cases = files_below(&data("golden/watch"));
-    cases.retain(|file| file.extension().is_some_and(|extension| extension == "case"));
-    assert!(!cases.is_empty());
-    let differences: Vec<String> = cases
-        .iter()
-        .filter_map(|file| {
-            let text = std::fs::read_to_string(file).expect("it is text");
-            compare_golden(&file.with_extension("trace"), &trace_of(&text))
-        })
-        .collect();
+    let mut differences = Vec::new();
+    for (file, text) in cases() {
+        let story = tell(&text, &[]).expect("the run ends");
+        differences.extend(compare_golden(&file.with_extension("trace"), &story.trace));
+    }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
+}
+
+#[test]
+fn a_run_that_pauses_between_hosts_ends_as_one_that_does_not() {
+    let mut wrong = Vec::new();
+    let mut most_resumes = 0;
+    for (file, text) in cases() {
+        let whole = tell(&text, &[Stop::KilledAfter(NEVER)]).expect("the run ends");
+        for pauses in 1..=2 {
+            let name = format!("{} with {pauses} pauses", file.display());
+            match tell(&text, &vec![Stop::PausedAfterHost; pauses]) {
+                Ok(story)
+                    if story.changes == whole.changes
+                        && describe(&story.ending) == describe(&whole.ending) =>
+                {
+                    most_resumes = most_resumes.max(story.resumes);
+                }
+                Ok(story) => wrong.push(format!("{name}:\n{}instead of\n{}", story.trace, whole.trace)),
+                Err(why) => wrong.push(format!("{name}: {why}")),
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert_eq!(most_resumes, 2);
+}
+
+/// The second resume replays what the first has decided.
+#[test]
+fn a_run_that_is_killed_and_later_paused_keeps_its_path() {
+    let mut wrong = Vec::new();
+    for (file, text) in cases() {
+        let whole = tell(&text, &[Stop::KilledAfter(NEVER)]).expect("the run ends");
+        // Nobody is there to say whether a change that was under way has been made.
+        let probes = whole
+            .trace
+            .lines()
+            .filter(|line| line.split(' ').nth(2) == Some("probe"));
+        let times: BTreeSet<&str> = probes.filter_map(|line| line.split(' ').next()).collect();
+        for time in times {
+            let name = format!("{} killed at {time}", file.display());
+            if !is_thinly_sampled(&name) || !is_sampled(format!("{name} again")) {
+                continue;
+            }
+            let time = Duration::from_secs_f32(time.parse().expect("it is a number")) + ROUND_TRIP / 2;
+            let stops = [
+                Stop::KilledAfter(time),
+                Stop::PausedAfterHost,
+                Stop::PausedAfterHost,
+            ];
+            wrong.extend(tell(&text, &stops).err().map(|why| format!("{name}: {why}")));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

@@ -5,6 +5,7 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::Mutex;
 
+use super::axes::{Pair, QUICK_TABLES, STOPS, Stop, Table, pairs_of, vary};
 use crate::support::{Finish, PROGRAM, data, is_sampled, require_user_namespaces};
 
 const UNKNOWN_COMMAND: &str = "run \"deploy\"";
@@ -17,6 +18,8 @@ const WAYS_DOWN: [&str; 6] = [
     "retire",
 ];
 
+const RESUME: (&str, &str) = ("resume", "losing $node < run \"test -e ready-$node\"; % >");
+
 /// The name of each, and the block of a host with `%` for the way down.
 const SURROUNDINGS: [(&str, &str); 7] = [
     ("nothing", "%"),
@@ -27,7 +30,7 @@ const SURROUNDINGS: [(&str, &str); 7] = [
         "second-attempt",
         "retry 2 times < finally < locally < run \"time-passes\" > >; % >",
     ),
-    ("resume", "losing $node < run \"test -e ready\"; % >"),
+    RESUME,
     ("skip", "%"),
 ];
 
@@ -47,9 +50,66 @@ struct Row {
     surrounding: (&'static str, &'static str),
     fault: &'static str,
     form: &'static str,
+    /// The fault, and the step that fails before a resume, spare the hosts before this one.
+    stop: Stop,
+    /// `None` for a module.
+    table: Option<Table>,
 }
 
 impl Row {
+    fn name(self) -> String {
+        let Row {
+            way,
+            fault,
+            form,
+            stop,
+            table,
+            ..
+        } = self;
+        format!("{way} {} {fault} {form} {stop:?} {table:?}", self.surrounding.0)
+    }
+
+    fn pairs(self) -> Vec<Pair> {
+        let mut values = [self.way, self.surrounding.0, self.fault]
+            .map(str::to_owned)
+            .to_vec();
+        values.extend([format!("{:?}", self.stop), format!("{:?}", self.table)]);
+        pairs_of(&values)
+    }
+
+    /// The same row on each host, and with each inventory that can run it.
+    fn variants(self) -> Vec<Row> {
+        // Only a module has this verb, and two members have none to spare.
+        if self.way == "retire" {
+            return vec![self];
+        }
+        let mut rows = Vec::new();
+        for stop in STOPS {
+            rows.push(Row { stop, ..self });
+            for table in QUICK_TABLES {
+                rows.push(Row {
+                    stop,
+                    table: Some(table),
+                    ..self
+                });
+            }
+        }
+        // A table's own `on-leave` verb comes with its `leave`.
+        rows.retain(|row| row.table.is_none() || row.surrounding.0 != "on-leave");
+        rows
+    }
+
+    fn inventory(self, with_module: String) -> String {
+        let Some(table) = self.table else {
+            return with_module;
+        };
+        let hosts = with_module.replace("system = \"kv\"\n", "");
+        let keys = table.keys("kv", "1s");
+        format!(
+            "{hosts}[services.kv]\non = 'kv_nodes'\nworks = 'kv works'\nmay-lose = 'a minority'\nstart-limit = '1s'\n{keys}"
+        )
+    }
+
     /// What is wrong with the outcome.
     fn judge(self) -> Option<String> {
         let folder = tempfile::tempdir().expect("there is a temporary folder");
@@ -63,8 +123,14 @@ impl Row {
         } else {
             String::new()
         };
-        write("kv.runbook", given("kv.runbook") + &verb);
-        write("cluster.toml", given("cluster.toml"));
+        if self.table.is_none() {
+            write("kv.runbook", given("kv.runbook") + &verb);
+        }
+        write("cluster.toml", self.inventory(given("cluster.toml")));
+        let stops_on = match self.stop {
+            Stop::First => "n1",
+            Stop::Later => "n3",
+        };
         // Two members have none to spare.
         let hosts = if self.way == "retire" { "n1" } else { "n[1,3]" };
         let (block, end) = (
@@ -82,7 +148,7 @@ impl Row {
         let output = Command::new("unshare")
             .args(["--user", "--map-root-user", "--mount", "--net"])
             .arg(data("way_back/try"))
-            .args([PROGRAM, self.form, self.fault])
+            .args([PROGRAM, self.form, self.fault, stops_on])
             .current_dir(folder.path())
             .env_remove("QUORATE_JOURNAL")
             .env_remove("QUORATE_INVENTORY")
@@ -125,15 +191,27 @@ fn rows() -> Vec<Row> {
                 if way == UNKNOWN_COMMAND && fault.ends_with("-out") && !surrounding.1.contains("losing") {
                     continue;
                 }
-                rows.push(Row {
+                let row = Row {
                     way,
                     surrounding,
                     fault,
                     form,
-                });
+                    stop: Stop::First,
+                    table: None,
+                };
+                rows.push(row.variants());
             }
         }
     }
+    let mut rows = vary(&rows, Row::pairs);
+    rows.extend(STOPS.map(|stop| Row {
+        way: "restart kv",
+        surrounding: RESUME,
+        fault: "none",
+        form: "resume",
+        stop,
+        table: Some(Table::UsualWatch),
+    }));
     rows
 }
 
@@ -144,7 +222,7 @@ fn no_way_down_exceeds_the_budget_or_succeeds_with_a_unit_that_is_not_well() {
     let only = std::env::var("QUORATE_ROWS").unwrap_or_default();
     let mut rows = rows();
     rows.retain(|row| {
-        let name = format!("{} {} {} {}", row.way, row.surrounding.0, row.fault, row.form);
+        let name = row.name();
         name.contains(&only) && is_sampled(&name) && is_sampled(format!("{name} again"))
     });
     assert!(!rows.is_empty());

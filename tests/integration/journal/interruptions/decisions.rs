@@ -55,6 +55,22 @@ fn skipped_host_stays_skipped_in_a_resume() {
 }
 
 #[test]
+fn skip_goes_on_after_an_undo_that_fails_or_would_wait() {
+    for undo in [r#"run "false""#, r#"wait up to 1h until (succeeds "false")"#] {
+        let runbook = format!(r#"on web serially < undo < {undo} >; run "sh ctl online $node x" >"#);
+        let cluster = Cluster::new(&runbook);
+        cluster.write("fail-online-a", "");
+        let mut terminal = cluster.at_terminal("run a.runbook --stop-after 2");
+        answer(&mut terminal, 1, "skip");
+        terminal.until("the offer of the undo", |screen| screen.contains("[yes/no]"));
+        terminal.press("yes\r");
+        assert_eq!(terminal.end().0, Some(9));
+        cluster.quorate("resume").ends(0);
+        cluster.has_done("x-b x-c");
+    }
+}
+
+#[test]
 fn undo_and_stop_differ_in_the_undo() {
     for (word, is_stopped) in [("undo", false), ("stop", true)] {
         let cluster = Cluster::new(&OFFLINE.replace("stop kv", "stop kv; undo < start kv >"));
@@ -104,4 +120,48 @@ fn host_that_is_left_out_gets_neither_undo_nor_finally() {
     cluster.run_with_pid("");
     cluster.quorate("resume --skip b").ends(0).says("to do");
     cluster.has_done("x-a end-a x-c end-c");
+}
+
+#[test]
+fn skipped_host_that_uses_up_a_share_is_spared_only_after_a_yes() {
+    for (mode, word, code, done) in [
+        ("serially", "yes", 9, "x-b"),
+        ("serially", "no", 4, ""),
+        ("as budgets allow", "yes", 9, "x-b"),
+        ("as budgets allow", "no", 4, ""),
+    ] {
+        let runbook = format!(r#"on web {mode} < losing shop < run "sh ctl online $node x" > >"#);
+        let cluster = Cluster::new(&runbook);
+        let table = "[services.shop]\non = 'web'\nworks = 'test ! -e broken-{node}'\nwatch = '0s'\n";
+        cluster.write("cluster.toml", &(cluster.read("cluster.toml") + table));
+        cluster.write("fail-online-a", "");
+        let mut terminal = cluster.at_terminal("run a.runbook --stop-after 2");
+        terminal.until("the choices", |screen| screen.contains("undo / stop]"));
+        cluster.write("broken-a", "");
+        terminal.press("skip\r");
+        terminal.until("the question", |screen| screen.contains("[yes/no]"));
+        terminal.press(&format!("{word}\r"));
+        assert_eq!(terminal.end().0, Some(code));
+        cluster.has_done(done);
+        if word == "yes" {
+            cluster.quorate("resume").ends(0);
+            cluster.has_done("x-b x-c");
+        }
+    }
+}
+
+#[test]
+fn skipped_host_that_its_undo_leaves_drained_is_recorded_as_out() {
+    let cluster = Cluster::new(r#"on a < losing $node < run "touch broken-a; false" > >"#);
+    let table = "[services.shop]\non = 'web'\nworks = 'test ! -e broken-{node}'\nwatch = '0s'\n\
+        leave = 'touch out-{node}'\nback = 'rm out-{node}'\n";
+    cluster.write("cluster.toml", &(cluster.read("cluster.toml") + table));
+    let mut terminal = cluster.at_terminal("run a.runbook");
+    answer(&mut terminal, 1, "skip");
+    terminal.until("the offer of the undo", |screen| screen.contains("[yes/no]"));
+    terminal.press("yes\r");
+    assert_eq!(terminal.end().0, Some(0));
+    // Only the record can make `status` fail now.
+    cluster.remove("broken-a");
+    cluster.quorate("status").ends(4);
 }
