@@ -2,7 +2,7 @@
 
 use libtest_mimic::{Failed, Trial};
 
-use crate::support::{Finish, files_below, program, root};
+use crate::support::{Finish, files_below, is_sampled_outside_ci, program, root};
 
 /// The words after `quorate rehearse`. Where the manual only shows a real cluster, its hosts and disks are replaced by
 /// those of the simulated one.
@@ -47,7 +47,9 @@ pub fn trials() -> Vec<Trial> {
     let rehearsals = REHEARSALS.iter().map(|line| {
         let call = Call::read(line);
         let name = format!("shipped::{}::{}", call.runbook, call.cluster.unwrap_or("storage"));
-        Trial::test(name, || rehearse(line)).with_ignored_flag(!has_time && SLOW.contains(&call.runbook))
+        let is_too_slow = !has_time && SLOW.contains(&call.runbook);
+        let is_ignored = is_too_slow || !is_sampled_outside_ci(&name);
+        Trial::test(name, || rehearse(line)).with_ignored_flag(is_ignored)
     });
     let lists = [
         Trial::test("shipped::each_runbook_has_an_entry", each_runbook_has_an_entry),

@@ -88,7 +88,9 @@ fn run_on(
 }
 
 fn shipped(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("scripts").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../../scripts")
+        .join(name);
     std::fs::read_to_string(path).expect("the runbook is shipped")
 }
 
