@@ -5,6 +5,7 @@ mod change;
 mod cleanups;
 mod gate;
 mod golden;
+mod kept;
 mod own_machine;
 mod reading;
 mod real_shells;
