@@ -1,5 +1,6 @@
-# Installs a file or a folder, with the attributes of what it replaces.
-# Gives the last argument, a file or a folder, the ACLs and extended attributes of the others. SELinux labels are such attributes.
+# Functions that give a new file or folder the attributes of what it replaces.
+#
+# Sets  $said.
 keep_attributes() {
   said=$(cp --attributes-only --preserve=mode,xattr "$@" 2>&1) && return
   # BusyBox and coreutils before 8.6 cannot do that, and a mount may fix the label. Then nothing visible may be lost.

@@ -1,6 +1,10 @@
-# Works on the pending changes of a target. `back` restores a file, and `is-back` succeeds once nothing is left to restore.
-# `tidy` ends the changes, after they were `committed` or `restored`.
-eval "$1"
+# Works on the pending changes of a target.
+#
+# task     reads                                                     does
+# back     target node slot state turn                               restores a file
+# is-back  the same                                                  ends with 0 once nothing is left to restore
+# tidy     target node slot turn job this_run ending scope keep listing
+#                                                                    ends the changes, after they were `committed` or `restored`
 is_as_written() {
   [ -f "$1" ] && [ ! -h "$1" ] && [ ! -d "$kept" ] || return
   [ ! -h "$kept" ] && [ ! "$kept" -ef "$1" ] || return 0
@@ -44,6 +48,6 @@ tidy() {
   { ! each_shelf is_shelf || remove "$shelf"; } && { ! is_there "$former" || remove "$former"; } && { ! has_note || rm -f "$note"; }
 }
 case $task in
-back | is-back) state=$5 && each_slot back "$@" ;;
-tidy) job=$5 ending=$6 scope=$7 keep=$8 listing=$9 && each_slot tidy "$@" ;;
+back | is-back) each_slot back "$target" "$node" "$slot" "$turn" ;;
+tidy) run="" && each_slot tidy "$target" "$node" "$slot" "$turn" ;;
 esac

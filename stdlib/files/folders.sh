@@ -1,5 +1,8 @@
 # Functions for folders. A listing has one line for each entry: kind, mode, hash, user, group and name. In a name,
 # `%25` is `%` and `%0A` is a line end. The name of a folder ends in `/`.
+#
+# Reads  $listing, the text of listing.awk; `compare` also $owner and $target.
+# Sets   $survey, $links and $sums, the parts of a `find`; $sum.
 # shellcheck disable=SC2089,SC2090 # these texts are programs for `eval` and `sh -c`
 
 # If the environment had these names, no program could start with their long values.

@@ -1,6 +1,9 @@
-# `find` prints the local name, the kind, the mode and the path of each file to fetch. `send` prints the archive of a folder.
-eval "$1"
-resolve "$1"
+# Serves `fetch`.
+#
+# task  reads      does
+# find  file how   prints the local name, the kind, the mode and the path of each file; `how` is `literal` or `pattern`
+# send  file       prints the archive of a folder
+resolve "$file"
 describe() {
   case $1 in /*) whole=$1 ;; *) whole=$PWD/${1#./} ;; esac
   resolve "$whole"
@@ -16,7 +19,7 @@ describe() {
 next="" pattern=$path
 case $task in
 find)
-  if [ "$2" = literal ] || is_there "$path" || case $path in *[*?[]*) false ;; esac; then
+  if [ "$how" = literal ] || is_there "$path" || case $path in *[*?[]*) false ;; esac; then
     name=${path%/} name=${name##*/}
     case $name in "" | ..) name=. ;; esac
     describe "$path" "$name"

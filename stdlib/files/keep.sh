@@ -1,6 +1,7 @@
 # Records what a run changes on this host, and keeps what its commits replace. record.awk describes the record.
 #
-# The files of this folder become constants of the module `files`, in single quotes. So they must not contain one.
+# Reads  $node, $run and $keep, and what `name_backup`, `read_note` and `locate` have set.
+# Sets   $line_end, $text, $record, $key and $place.
 line_end="
 "
 substitute() {

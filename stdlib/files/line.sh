@@ -1,4 +1,7 @@
-# Sets one line of the file $target: $line, in place of the one that matches $pattern.
+# Functions that set one line of a file.
+#
+# Reads  $target; $line, which takes the place of the line that matches $pattern.
+# Sets   $number.
 carriage_return=$(printf "\r") byte_order_mark=$(printf "\357\273\277")
 # Prints the lines that grep finds, with their numbers. What Windows adds to a file is no part of them.
 find_lines() {

@@ -1,4 +1,7 @@
-# The awk program behind those functions.
+# The awk program behind folders.sh.
+#
+# Reads  `task`: list, plain, narrow or compare; `length_of_hash`; `user`, `group` and `trusts`; and from the environment
+#        `owner` and `target`.
 function keep(  field) {
   sub(/\/$/, "", name)
   sub(/\*$/, "", head)

@@ -1,10 +1,13 @@
-# Works on the notes of packages: `pending` prints those that have one, `note` writes them, and `forget` removes them.
-eval "$1"
-node=$1 job=$3 run=$4 scope=$5
+# Works on the notes of packages.
+#
+# task     reads                              does
+# pending  packages node                      prints those that have a note
+# note     packages node job run              writes their notes
+# forget   packages node job this_run scope   removes them
 # Only root installs, but any login may look.
 account=package
 set -f
-for package in $2; do
+for package in $packages; do
   name_note "$node.${package%%=*}"
   case $task in
   pending) [ ! -f "$note" ] || case $(stat -c %u "$note") in 0 | "$(id -u)") echo "$package" ;; esac ;;

@@ -1,11 +1,13 @@
-# Changes links and folders, and removes paths.
+# Changes links and folders, and removes paths. KIND is `link`, which also reads $source; `folder`, with $owner and
+# $asked; or `removal`.
 #
-# `look-KIND TARGET NODE …` prints the path; `same`, `new` or `other`, a free slot and the number of pending changes; and
-# what would change. `put-KIND TARGET NODE SLOT STATE JOB RUN …` changes it. `back-path` undoes that, and `is-back-path`
-# succeeds once nothing is left to undo.
+# task          reads                            does
+# look-KIND     target node                      replies as look.sh does
+# put-KIND      target node slot state job run   changes the path, and prints how to restore it by hand
+# back-path     target node slot state turn      restores it
+# is-back-path  the same                         ends with 0 once nothing is left to restore
 #
 # A backup is a folder. It has `item` if there was a link or a path to remove, and `whole`, which says what the step did.
-eval "$1"
 unset CDPATH
 
 # Sets $target to an absolute path without links above its last name, and $first_new to the first of its folders that is missing.
@@ -77,7 +79,7 @@ inspect_removal() {
   [ ! -h "$target" ] || changes="the link to $(readlink "$target") is removed"
 }
 inspect_path() {
-  kind=${task#*-} obstacle="" side="" source=$2 owner=$2 asked=$3
+  kind=${task#*-} obstacle="" side=""
   case $kind:/$1/ in removal:*/../*) fail "write $1 without .." ;; esac
   pin_path "$1"
   "inspect_$kind"
@@ -161,19 +163,20 @@ tell_restore() {
 
 case $task in
 look-*)
-  inspect_path "$1" "$3" "$4"
-  case $kind:$state:${1##*/} in removal:same:*[*?]*) warn "$target is the name of one file, and no pattern" ;; esac
-  find_slot "$2" "$side"
+  written=$target
+  inspect_path "$written"
+  case $kind:$state:${written##*/} in removal:same:*[*?]*) warn "$target is the name of one file, and no pattern" ;; esac
+  find_slot "$node" "$side"
   changes="$target: $changes${obstacle:+, but $obstacle}"
   [ "$state" != same ] || [ "$slot" = 0 ] || changes=$unfinished
   printf "%s\n//is %s %s %s\n//%s\n" "$target" "$state" "$side$slot:${#target}" "$slot" "$changes"
   ;;
 put-*)
-  job=$5 run=$6
-  name_backup "$1" "$2" "$3"
-  [ "$4" != same ] || { write_note same && exit 0; }
-  inspect_path "$1" "$7" "$8"
-  [ "$target" = "$1" ] || fail "$1 leads to $target now"
+  written=$target
+  name_backup "$written" "$node" "$slot"
+  [ "$state" != same ] || { write_note same && exit 0; }
+  inspect_path "$written"
+  [ "$target" = "$written" ] || fail "$written leads to $target now"
   [ -z "$obstacle" ] || fail "cannot change $target: $obstacle"
   [ "$state" != same ] || fail "$target has been changed by somebody else just now"
   unshelve || fail
@@ -187,5 +190,5 @@ put-*)
   record_change "describe_$kind"
   tell_restore
   ;;
-back-path | is-back-path) state=$5 && each_slot back_path "$@" ;;
+back-path | is-back-path) each_slot back_path "$target" "$node" "$slot" "$turn" ;;
 esac

@@ -1,5 +1,7 @@
-# Functions for the `owner` and the mode that a step has `asked` for.
-# Applies a mode as chmod does, without a file to try it on. Sets $mode.
+# Functions for the owner and the mode that a step has asked for.
+#
+# Reads  $owner, $asked and $had, the present mode.
+# Sets   $mode and $changes.
 apply_mode() {
   bits=$((0$1)) clauses=$2,
   case $2 in "") clauses="" ;; *[!0-7]*) ;; *) bits=$((0$2)) clauses="" ;; esac

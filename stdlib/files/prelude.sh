@@ -1,9 +1,18 @@
-# The prelude of every operation. Its caller passes it as the first argument, and the name of the task as the second.
+# Begins every program of this folder. The others follow it in one text, so they share functions and variables.
+# Some also become constants of the module `files`, in single quotes. So no file here may contain one.
+#
+# Reads  the arguments, each as NAME=VALUE. All programs get `task`, and `node` if they name a file after the host.
+#        The functions for notes read $job and $run, and `may_forget` also $scope and $this_run.
+# Sets   a variable for each argument; $said, the reason of a failure; and what each function names.
 # shellcheck disable=SC2317 # functions are passed by name
 export LC_ALL=C
 unset TAR_OPTIONS
-task=$2 said="" account=""
-shift 2
+said="" account=""
+for argument; do
+  # If the environment had this name, each program that we start would get the value.
+  unset "${argument%%=*}"
+  eval "${argument%%=*}=\${argument#*=}"
+done
 fail() {
   [ -z "$1" ] || printf "%s\n" "$1" | sed -n 1p >&2
   exit 1
@@ -147,7 +156,15 @@ take_over() {
   exit 0
 }
 # $scope says whose pending changes the block has put into effect: those of `all`, of this `job`, or only its `own`.
-may_forget() { case $scope:$noted_job in all:* | job:"$job") ;; *) false ;; esac; }
+may_forget() {
+  title=${this_run#*-*-}
+  case $scope:$noted_job:$noted_run in
+  all:* | job:"$job":*) ;;
+  # Up to 0.7.0, the name of a job had no `j`, and depended on the release. The id of its run has the name of the runbook.
+  job:[0-9a-f]*:????????-??????-"${title%-*}"-????) ;;
+  *) false ;;
+  esac
+}
 stays_pending() {
   warn "$1 stays pending from ${noted_run:+run }${noted_run:-an earlier run}, as no restart or reload has followed here; if it needs none, run this there as $(id -un): rm -rf $2"
 }

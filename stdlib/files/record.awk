@@ -18,6 +18,7 @@
 #   - account NAME            the run has also changed paths as this user
 #   - order …                 a unit that the run has restarted or reloaded
 #
+# It reads `task`, and `only`, the beginning of the keys that count.
 # `names` prints the paths to look at. `judge` also reads their listing, and prints the items, the newest first.
 function name_after(count,  text) {
   text = $0

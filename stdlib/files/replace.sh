@@ -1,9 +1,10 @@
-# `put` replaces a file in one step, and keeps the old one while undo is possible. `put-line` takes the new one from the old.
-eval "$3"
-eval "$1"
-target=$2 wanted=$5 size=$6 mode=$7 asked=$8 owner=$9 job=${11} run=${12}
-[ "${10}" != same ] || take_over "$target" "$3" "$4"
-name_backup "$target" "$3" "$4"
+# Replaces a file in one step, keeps the old one while undo is possible, and prints where that is.
+#
+# task      reads
+# put       target node slot state job run wanted size mode asked owner; the new content from its input
+# put-line  the same, and line pattern; the new content comes from the old
+[ "$state" != same ] || take_over "$target" "$node" "$slot"
+name_backup "$target" "$node" "$slot"
 new=${former%.old}.new state=new had=new
 unshelve || fail
 # Somebody may have repaired the node since it was inspected.
@@ -18,7 +19,7 @@ receive() { exec cat; }
 mismatch="what has arrived is not what was sent"
 if [ "$task" = put-line ]; then
   [ "$state" = other ] || fail "$target does not exist"
-  line=${13} pattern=${14} mismatch="$target has been changed by somebody else just now"
+  mismatch="$target has been changed by somebody else just now"
   choose_line
   receive() { edit_line; }
 fi

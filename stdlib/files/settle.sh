@@ -1,10 +1,10 @@
-# `put-in` installs what has changed in a folder, and `back-in` undoes that. `is-back-in` succeeds once nothing is left to undo.
+# Installs what has changed in a folder, and undoes that.
+#
+# task        reads                                                      does
+# put-in      target node slot state job run wanted part owner listing   installs the archive in its input
+# back-in     target node slot state turn listing                        restores the folder
+# is-back-in  the same                                                   ends with 0 once nothing is left to restore
 # shellcheck disable=SC2317 # functions are passed by name
-listing=$4
-eval "$3"
-eval "$5"
-eval "$1"
-shift 3
 is_file() { [ -f "$1" ] && [ ! -h "$1" ]; }
 # Runs a program on files, each with its own value. Mostly all values are the same.
 set_each() {
@@ -221,9 +221,9 @@ back_in() {
 }
 case $task in
 put-in)
-  wanted=$4 part=$5 owner=$6 job=$8 run=$9 had=folder
-  [ "$7" != same ] || take_over "$1" "$2" "$3"
-  name_backup "$@" && anchor "$1" && unshelve || fail
+  had=folder
+  [ "$state" != same ] || take_over "$target" "$node" "$slot"
+  name_backup "$target" "$node" "$slot" && anchor "$target" && unshelve || fail
   umask 077
   # An earlier attempt was interrupted.
   [ ! -e "$former" ] || take_back || fail
@@ -243,5 +243,5 @@ put-in)
   verify && { [ -z "$owner" ] || give_away; } && place "" && true >"$former/whole" || { take_back && rm -f "$note"; fail "$said"; }
   cd / && remove "$former/new" && shelve "$former/whole" && record_change describe_folder && tell_backup
   ;;
-back-in | is-back-in) state=$5 && each_slot back_in "$@" ;;
+back-in | is-back-in) each_slot back_in "$target" "$node" "$slot" "$turn" ;;
 esac

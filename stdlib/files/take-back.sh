@@ -1,11 +1,13 @@
-# Takes back what a run has recorded: LISTING READER NODE OF RUN PART WHOLE [ENDING].
+# Takes back what the run $of has recorded. Each task reads: of run part whole node listing reader.
 #
-# `look-back` says what it would do, and `differ-back` shows that. `take-back` does it for the PART `first` or `last`,
-# or for the WHOLE, and records it for RUN. So `give-back`, its undo, is the same from RUN to OF. `close-back` ends the change.
+# task         does
+# look-back    says what it would do
+# differ-back  shows that
+# take-back    does it for the $part `first` or `last`, or for the $whole, and records it for $run
+# give-back    undoes that: it is the same from $run to $of
+# close-back   ends the change; it also reads $ending
 # shellcheck disable=SC2030,SC2031 # an undo swaps the two runs only for itself
-eval "$1"
-listing=$1 reader=$2 node=$3 of=$4 run=$5 part=$6 ending=$8
-[ "$7" = no ] || part=all
+[ "$whole" = no ] || part=all
 unset plan items CDPATH
 MOST_NAMED=10
 

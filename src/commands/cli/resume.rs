@@ -17,7 +17,7 @@ use crate::driver::{
 };
 use crate::inventory::{Inventory, NodeSet};
 use crate::journal::{Account, RunState};
-use crate::plan::{Plan, Step, StepKind};
+use crate::plan::{PathStep, Plan, Step, StepKind};
 use crate::project::{limit_of_remaining, read_limit, read_without};
 use crate::report::neutralise_text;
 use crate::run::{RunOptions, Without};
@@ -224,6 +224,7 @@ fn add_without(
 fn return_to_folder(interrupted: &Interrupted, plan: &Plan) {
     let is_local = |step: &Step| match &step.kind {
         StepKind::Command(call) => call.has_local_file(),
+        StepKind::Path(PathStep::Look(verb)) => verb.sends_file(),
         kind => matches!(kind, StepKind::Locally(_)),
     };
     match interrupted.local_files().return_to_folder() {

@@ -6,8 +6,8 @@ use std::collections::HashMap;
 use super::item::{Content, Item};
 use super::line::Line;
 use super::variables::{Bindings, Variables};
-use crate::check::conventions::Hook;
-use crate::check::{Origin, VerbDefinition};
+use crate::check::VerbDefinition;
+use crate::check::conventions::{Hook, PathVerb};
 use crate::diagnostic::{Span, Spanned};
 use crate::plan::resolve::{Part, Resolved, Role, Scope};
 use crate::plan::{NodeLimit, Plan, Step, StepId, StepKind, steps_within};
@@ -324,7 +324,7 @@ impl<'p> Walker<'p> {
                 self.written.insert(step.id, self.variables.bindings.clone());
                 return match &parts[..] {
                     _ if matches!(step.kind, StepKind::If(..)) => None,
-                    [Part::Body(_, _, body)] if self.plan.program.origin(step.span) != Origin::FILES => {
+                    [Part::Body(_, _, body)] => {
                         Some(self.fallback("if a later step of this block fails", step, body))
                     }
                     _ => Some(Vec::new()),
@@ -332,9 +332,6 @@ impl<'p> Walker<'p> {
             }
             _ => return None,
         };
-        if self.plan.program.origin(step.span) == Origin::FILES {
-            return Some(Vec::new());
-        }
         let written = self.written.get(&step.id).cloned().unwrap_or_default();
         let outer = std::mem::replace(&mut self.variables.bindings, written);
         let items = match (&step.kind, &parts[0]) {
@@ -554,12 +551,9 @@ impl<'p> Walker<'p> {
                 _ => continue,
             };
             let outer = std::mem::replace(&mut self.variables.bindings, bindings.clone());
-            let is_of_files = program.origin(verb.span) == Origin::FILES;
-            items.extend(match verb.name.as_str() {
-                "copy" if is_of_files => self.write_copy(inner, None),
-                "template" if is_of_files => self.write_template(scope, inner),
-                // A person who installs by hand remembers that.
-                "remember-packages" if is_of_files => Vec::new(),
+            items.extend(match program.path_verb(verb) {
+                Some(PathVerb::Copy) => self.write_copy(inner, None),
+                Some(PathVerb::Template) => self.write_template(scope, inner),
                 _ if program.is_check_verb(verb, Hook::FirstReturn) => {
                     self.titled("only for the first host", body)
                 }

@@ -80,7 +80,7 @@ impl<W: Write> TransferReport<W> {
         match result {
             StepResult::RunFailure(failure) => host.fail(failure),
             _ if place.path.is_cleanup() => host.cleanups.push(host.title.clone()),
-            _ if place.path.parts().any(|part| part.starts_with("let _")) => {}
+            _ if place.path.is_bookkeeping() => {}
             _ if is_dry => host.lines.extend(output.lines().map(|line| format!("│ {line}"))),
             _ if direction == Direction::FromNodes => {
                 host.has_changed = true;

@@ -281,7 +281,10 @@ impl SimulatedCluster {
         if is_watched {
             self.begin_host_watch(host);
         }
-        let mut outcome = shell.run(request.command.as_str(), &input).await;
+        let mut outcome = match &request.path_request {
+            Some(asked) => shell.answer(asked, &input).await,
+            None => shell.run(request.command.as_str(), &input).await,
+        };
         let lost = is_watched.then(|| self.end_host_watch(host));
         if let Ok(outcome) = &mut outcome {
             outcome.errors.extend(lost);

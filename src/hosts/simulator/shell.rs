@@ -8,10 +8,11 @@ use std::time::Duration;
 use super::assumed::{is_beyond_model, is_unknown_file};
 use super::model::Models;
 use super::task::{Progress, Task};
-use super::tools::transfers::{self, FILES};
+use super::tools::fetch::{self, FILES};
+use super::tools::paths::PathTools;
 use super::virtual_clock::VirtualClock;
 use super::world::World;
-use crate::check::conventions::SOURCE_PROBE;
+use crate::library::PathRequest;
 use crate::shell::literal::{Block, Joint, Pipeline, Simple, Sink, Unread, read_literal};
 use crate::shell::{
     CarriedOut, PartRule, find_carried_out, is_grep, is_harmless, is_harmless_text, own_name, stops_early,
@@ -67,6 +68,8 @@ pub(super) struct Course {
 
 /// How long a command takes that a model is written for, or nothing is known of.
 const MODEL_TIME: Duration = Duration::from_millis(50);
+/// How long a request about a path takes.
+const PATH_TIME: Duration = Duration::from_millis(100);
 
 impl Shell {
     /// A shell on a node for the model of that number: what it runs takes no time. None where the node does
@@ -94,6 +97,16 @@ impl Shell {
 
     fn assume(&self) {
         self.is_assumed.iter().for_each(|it| it.set(true));
+    }
+
+    pub async fn answer(&self, request: &PathRequest, input: &str) -> Result<Outcome, Lost> {
+        self.wait(PATH_TIME).await?;
+        let mut tools = PathTools {
+            world: &mut self.world.borrow_mut(),
+            host: self.host,
+            input,
+        };
+        Ok(tools.answer(request))
     }
 
     /// Carries out a whole text.
@@ -335,16 +348,6 @@ impl Shell {
         if simple.words.get(3).is_some_and(|name| **name == *FILES) && simple.words[..2] == ["sh", "-c"] {
             return self.run_program(simple.words[3..].to_vec(), input).await;
         }
-        if let [program, file, mode] = &simple.words[..]
-            && program == SOURCE_PROBE
-        {
-            return Ok(transfers::describe_source(
-                &self.world.borrow(),
-                file,
-                mode,
-                &input,
-            ));
-        }
         let model = self
             .models
             .as_ref()
@@ -412,7 +415,7 @@ impl Shell {
         loop {
             let was_reachable = self.is_reachable();
             let progress = match task.words.first().is_some_and(|name| name == FILES) && !task.is_first() {
-                true => transfers::run(&mut self.world.borrow_mut(), &task),
+                true => fetch::run(&mut self.world.borrow_mut(), &task),
                 false => self.world.borrow_mut().ask_program(&task),
             };
             if was_reachable && !self.is_reachable() {

@@ -28,6 +28,7 @@ mod standard_input;
 mod stop;
 mod tee;
 
+use std::borrow::Cow;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -73,6 +74,7 @@ use thiserror::Error;
 
 use crate::inventory::MASK;
 use crate::inventory::NodeName;
+use crate::library::PathRequest;
 use crate::value::{CommandLine, Secret, note_masked_output};
 
 /// What a command is for.
@@ -91,6 +93,8 @@ pub struct Request {
     pub node: Option<NodeName>,
     /// What.
     pub command: CommandLine,
+    /// What the command asks, if it is one of those that change paths.
+    pub path_request: Option<Arc<PathRequest>>,
     /// What it reads from its standard input.
     pub input: Option<Input>,
     /// The file of this machine that takes its output, once it has ended well.
@@ -118,6 +122,7 @@ impl Request {
         Request {
             node,
             command,
+            path_request: None,
             input: None,
             output_file: None,
             limit,
@@ -128,6 +133,19 @@ impl Request {
             is_kept: false,
             secrets: Rc::from([]),
         }
+    }
+
+    /// What a journal knows the command by.
+    pub fn identity(&self) -> Cow<'_, str> {
+        identify_command(&self.command, self.path_request.as_deref())
+    }
+}
+
+/// The same before there is a request.
+pub fn identify_command<'c>(command: &'c CommandLine, path_request: Option<&PathRequest>) -> Cow<'c, str> {
+    match path_request {
+        Some(request) => Cow::Owned(request.identity()),
+        None => Cow::Borrowed(command.as_str()),
     }
 }
 

@@ -3,6 +3,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::library::{PATH_FINISH, PATH_LOOK, PATH_PUT, PATH_RESTORE};
+
 /// Stands before the name of a node in hand.
 const NODE: char = '@';
 /// What stands at the end of the path of a probe that settles an act.
@@ -101,6 +103,18 @@ impl StepPath {
     /// Whether its statement is a `run` or a `probe`.
     pub fn is_command(&self) -> bool {
         matches!(self.keyword(), "run" | "probe")
+    }
+
+    /// Whether a module or a verb for paths measures something there for its own use.
+    pub fn is_bookkeeping(&self) -> bool {
+        self.parts()
+            .any(|part| part.starts_with("let _") || part == PATH_LOOK)
+    }
+
+    /// Whether its command is a `PathRequest`.
+    pub fn is_path_request(&self) -> bool {
+        let last = self.parts().next_back().unwrap_or_default();
+        [PATH_LOOK, PATH_PUT, PATH_RESTORE, PATH_FINISH].contains(&last)
     }
 
     /// Whether it is, or belongs to, an `undo` or `finally`.

@@ -174,13 +174,13 @@ impl Walk<'_> {
         let Some(verb) = self.program.verb(module, &call.name.node) else {
             return;
         };
+        if let Some(path_verb) = self.program.path_verb(verb).filter(|verb| verb.has_target()) {
+            let place = if path_verb.sends_file() { 2 } else { 0 };
+            let target = call.arguments.of_parameter("target", place);
+            summary.targets.insert(target.map_or(Target::AnyPath, target_of));
+        }
         match self.program.origin(verb.span) {
             Origin::PACKAGES => _ = summary.targets.insert(Target::Packages),
-            Origin::FILES if self.program.sets_changed(verb) => {
-                let place = if self.program.sends_file(verb) { 2 } else { 0 };
-                let target = call.arguments.of_parameter("target", place);
-                summary.targets.insert(target.map_or(Target::AnyPath, target_of));
-            }
             Origin::Standard(_) => {}
             Origin::Runbook | Origin::Module | Origin::Declared(_) => {
                 let body = self.body_of(verb);

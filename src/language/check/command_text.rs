@@ -53,11 +53,10 @@ impl Checker<'_, '_> {
             ("preview", Type::Command),
             ("canary", Type::Bool),
             (TAKE_OUT, Type::Bool),
-            ("only", Type::String),
             ("origin", Type::String),
             ("mode", Type::String),
         ];
-        // What only `copy` and `fetch` need is no part of the language.
+        // What only `fetch` needs is no part of the language.
         let is_of_files = self.module == "files";
         // What only looks may be asked where no file can be passed on, and needs no preview. A value has no use for
         // output that goes elsewhere.
@@ -65,7 +64,7 @@ impl Checker<'_, '_> {
             "input-file" | "preview" | "canary" | TAKE_OUT => call.acts,
             "as-root" => is_statement || is_of_files,
             "output-file" => is_statement,
-            "only" | "origin" | "mode" => is_of_files,
+            "origin" | "mode" => is_of_files,
             _ => true,
         };
         let known: Vec<_> = known.into_iter().filter(may_be).collect();

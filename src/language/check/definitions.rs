@@ -98,6 +98,9 @@ impl Checker<'_, '_> {
             self.defaults(&entry.item.parameters);
             let mark = self.scope.mark();
             self.bind_parameters(&entry.item.parameters);
+            if entry.is_built_in && entry.item.is_changed() {
+                self.mark_uses_node();
+            }
             let kind = self.block_value(&entry.item.body);
             if let Some(Statement::Value(value)) = entry.item.body.last().map(|it| &it.node) {
                 self.findings

@@ -1,7 +1,7 @@
 //! Judges the arguments of the verbs of `files`.
 
 use super::checker::Checker;
-use super::conventions::{PATH_VERBS, REMOVE, SET_LINE};
+use super::conventions::{PathVerb, REMOVE, SET_LINE};
 use super::empty_values::require_text;
 use super::error::CommandError;
 use super::program::EmptyMeaning;
@@ -19,7 +19,8 @@ pub(super) fn judge_file_arguments(checker: &mut Checker<'_, '_>, call: &VerbCal
         return;
     };
     let name = verb.name.as_str();
-    if !["copy", "template", "fetch"].contains(&name) && !PATH_VERBS.contains(&name) {
+    let path_verb = PathVerb::named(name).filter(|verb| verb.has_target());
+    if path_verb.is_none() && name != "fetch" {
         return;
     }
     if let Some(path) = call
@@ -35,7 +36,7 @@ pub(super) fn judge_file_arguments(checker: &mut Checker<'_, '_>, call: &VerbCal
         names.iter().for_each(|it| _ = checker.scope.take(it));
     }
     for value in &call.arguments.positional {
-        if PATH_VERBS.contains(&name) {
+        if path_verb.is_some_and(|verb| !verb.sends_file()) {
             checker.place_in_path(&value.node);
         }
         if matches!(value.node, Expression::Variable(_) | Expression::Text(_)) {

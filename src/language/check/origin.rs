@@ -20,7 +20,7 @@ pub enum Origin<'p> {
 
 impl Origin<'_> {
     pub const BASE: Self = Origin::Standard("base");
-    pub const FILES: Self = Origin::Standard("files");
+    pub(crate) const FILES: Self = Origin::Standard("files");
     pub const PACKAGES: Self = Origin::Standard("packages");
     pub const SYSTEMD: Self = Origin::Standard("systemd");
 

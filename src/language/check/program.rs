@@ -229,7 +229,12 @@ impl FactDefinition {
 
     /// Whether it has a value inside `locally`: the time on the operator's machine, or what the host's block has changed.
     pub(crate) fn works_locally(&self) -> bool {
-        self.reads_clock() || (self.module == "files" && self.name == super::conventions::CHANGED)
+        self.reads_clock() || self.is_changed()
+    }
+
+    /// Whether it is `changed` of `files`.
+    pub(crate) fn is_changed(&self) -> bool {
+        self.module == "files" && self.name == super::conventions::CHANGED
     }
 
     /// Whether it is `now` or `age` of `base`.

@@ -1,14 +1,15 @@
 use std::collections::HashSet;
 use std::hash::BuildHasher;
 use std::sync::Arc;
+use std::time::Duration;
 
 use foldhash::quality::FixedState;
 
-use super::{Context, EvaluateError, ExecutionTarget, Frame, Stop};
+use super::{Ask, AskKind, Context, EvaluateError, ExecutionTarget, Frame, Reply, Stop};
 use crate::check::{FactDefinition, ModelDefinition};
 use crate::diagnostic::Span;
 use crate::inventory::NodeName;
-use crate::value::{Table, Type, Value};
+use crate::value::{CommandLine, Table, Type, Value};
 
 impl Context<'_> {
     /// What a fact yields; what cannot be measured is an unknown value, with the reason.
@@ -107,6 +108,26 @@ impl Context<'_> {
         value
     }
 
+    /// `frame` has the fact's argument.
+    fn ask_changed(&self, frame: &Frame) -> Result<Value, Stop> {
+        if self.measured.is_by_hand {
+            return Ok(Value::unknown("a person knows it"));
+        }
+        let path = frame.scope.get("path").map(Value::to_string);
+        let ask = Ask {
+            node: frame.place.node().cloned(),
+            command: CommandLine::from_quoted(""),
+            limit: Duration::ZERO,
+            input: None,
+            kind: AskKind::Changed(path.unwrap_or_default()),
+        };
+        match self.measured.reply(&ask).as_deref() {
+            Some(Reply::Ran { status, .. }) => Ok(Value::Bool(*status == 0)),
+            Some(Reply::Silent(why)) => Ok(Value::unknown(why.as_str())),
+            None => Err(Stop::Need(vec![ask])),
+        }
+    }
+
     fn measure(
         &self,
         frame: &Frame,
@@ -121,7 +142,11 @@ impl Context<'_> {
         for (parameter, value) in self.bind_values(&inner, &fact.parameters, arguments, at)? {
             inner = inner.with(&parameter, value);
         }
-        let value = self.body(&inner, &fact.body)?;
+        let value = if fact.is_changed() && self.program.has_changed_fact(&fact.module) {
+            self.ask_changed(&inner)?
+        } else {
+            self.body(&inner, &fact.body)?
+        };
         if let (Value::Table(table), Type::Table(columns)) = (&value, &fact.kind)
             && table.is_foreign_to(columns)
         {

@@ -24,6 +24,16 @@ pub struct Ask {
     pub limit: Duration,
     /// What it reads from its standard input.
     pub input: Option<Secret>,
+    pub kind: AskKind,
+}
+
+/// Who answers.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum AskKind {
+    /// The node, with the output of the command.
+    Probe,
+    /// The run: whether the current block has changed something at or below a path, or anything if that is empty.
+    Changed(String),
 }
 
 /// How a probe was answered.

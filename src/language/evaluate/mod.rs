@@ -30,7 +30,7 @@ pub use context::{Context, ExecutionTarget, Frame, Groups};
 pub(crate) use describe::describe_quantifier;
 pub use describe::{describe, describe_nodes};
 pub use error::EvaluateError;
-pub use measured::{Ask, Mask};
+pub use measured::{Ask, AskKind, Mask};
 pub use measured::{Measured, Memo, Reply, Stop};
 pub use polarity::Polarity;
 pub use probe::abbreviate;

@@ -151,6 +151,7 @@ impl Context<'_> {
             command,
             limit,
             input,
+            kind: super::AskKind::Probe,
         };
         match self.measured.reply(&ask) {
             Some(reply) => Ok((ask, Reply::clone(&reply))),

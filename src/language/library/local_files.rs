@@ -57,6 +57,16 @@ pub enum Source {
 }
 
 impl Source {
+    /// `file` is its name.
+    pub fn refuse_mode(&self, file: &str, has_mode: bool) -> Result<(), String> {
+        if has_mode && matches!(self, Source::Folder { .. }) {
+            return Err(format!(
+                "{file} is a folder, so a mode cannot be applied: omit the mode (the files keep their own modes)"
+            ));
+        }
+        Ok(())
+    }
+
     /// A hash that is the same in every checkout, whatever its umask.
     pub fn content(&self) -> &str {
         match self {

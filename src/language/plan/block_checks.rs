@@ -28,6 +28,7 @@ impl Builder<'_> {
             StepKind::Service(call) => {
                 call.action.node == ServiceAction::Restart && program.is_users_text(step.span)
             }
+            StepKind::Path(step) => step.acts(),
             _ => false,
         };
         let hosts = match &on.nodes.node {
@@ -179,8 +180,10 @@ impl OnStep {
             _ => false,
         };
         let changes = |step: &Step| {
-            matches!(step.kind, StepKind::Command(_) | StepKind::Service(_))
-                && step.acts()
+            matches!(
+                step.kind,
+                StepKind::Command(_) | StepKind::Service(_) | StepKind::Path(_)
+            ) && step.acts()
                 && program.is_users_text(step.span)
         };
         let count = |action| {

@@ -534,7 +534,10 @@ impl<'a> Builder<'a> {
         let statements = &by_hand.unwrap_or(&verb).body;
         let passed = self.texts_passed(&verb, &call.arguments);
         let outer_texts = std::mem::replace(&mut self.texts, passed);
-        let body = self.block(&verb.module, statements, !verb.undoes_with_caller);
+        let body = match self.program.path_verb(&verb).filter(|_| !self.is_by_hand) {
+            Some(path_verb) => Ok(self.path_steps(path_verb, verb.span)),
+            None => self.block(&verb.module, statements, !verb.undoes_with_caller),
+        };
         self.texts = outer_texts;
         self.done_when = outer;
         self.calls.pop();

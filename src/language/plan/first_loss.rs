@@ -2,8 +2,8 @@
 
 use super::resolve::{Part, Resolved, When};
 use super::{Plan, ServiceTarget, Step, StepKind};
+use crate::check::Program;
 use crate::check::conventions::{Hook, ON_HAND_OVER};
-use crate::check::{Origin, Program};
 use crate::syntax::{ServiceAction, SimpleWord};
 
 /// The first step of a block that is certain to take something down.
@@ -33,8 +33,8 @@ impl FirstLoss {
                     self.is_prepared = true;
                     continue;
                 }
-                StepKind::Verb { verb, .. } if program.origin(verb.span) == Origin::FILES => {
-                    self.has_changed |= step.acts();
+                _ if step.is_path_verb() => {
+                    self.has_changed = true;
                     continue;
                 }
                 // After these, the step may not come, or may find another cluster.

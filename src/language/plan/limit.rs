@@ -7,7 +7,6 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::step::{OnStep, Plan, Step, StepId, StepKind, steps_within};
-use crate::check::Origin;
 use crate::check::conventions::UPGRADE_IN_ORDER;
 use crate::diagnostic::Spanned;
 use crate::inventory::{NodeName, NodeSet};
@@ -223,7 +222,7 @@ impl Plan {
             StepKind::Command(call) => call.acts,
             StepKind::Manual { .. } => true,
             StepKind::Verb { verb, .. } if self.program.origin(verb.span).is_standard() => {
-                verb.irreversible || self.program.origin(verb.span) == Origin::FILES
+                verb.irreversible || step.is_path_verb()
             }
             kind => kind.bodies().into_iter().any(|body| self.changes_node(body)),
         })

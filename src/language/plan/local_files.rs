@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::resolve::{Part, Resolved, Scope};
 use super::{Plan, Step, StepKind, steps_within};
+use crate::check::conventions::PathVerb;
 use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeSet;
@@ -51,11 +52,11 @@ impl Plan {
 
     fn sends_file(&self, step: &Step) -> bool {
         matches!(&step.kind, StepKind::Verb { verb, .. }
-            if self.program.sends_file(verb))
+            if self.program.path_verb(verb).is_some_and(PathVerb::sends_file))
     }
 
     fn renders(&self, step: &Step) -> bool {
-        matches!(&step.kind, StepKind::Verb { verb, .. } if self.program.is_template(verb))
+        matches!(&step.kind, StepKind::Verb { verb, .. } if self.program.path_verb(verb) == Some(PathVerb::Template))
     }
 
     fn sendings<'r, 'p>(&self, steps: &'r [Resolved<'p>]) -> Vec<Sending<'r, 'p>> {

@@ -15,6 +15,7 @@ mod limit;
 mod local_files;
 mod order;
 mod outline;
+mod paths;
 pub mod resolve;
 mod service_target;
 mod step;
@@ -34,7 +35,9 @@ pub use order::{DEFAULT_FAN_OUT, domain_of, order_services};
 pub use outline::{PathParts, describe_step, describe_test, describe_undo, identify_step};
 pub use service_target::{INHIBITOR_PATIENCE, STATUS_GRACE, ServiceTarget, service_key};
 pub use step::Plan;
-pub use step::{Hooks, OnStep, REBOOT_EVERY, SHORTEST_SECRET, Step, StepId, StepKind, steps_within};
+pub use step::{
+    Hooks, OnStep, PathStep, REBOOT_EVERY, SHORTEST_SECRET, Step, StepId, StepKind, steps_within,
+};
 pub use take_out::{is_take_out, leaving_verbs};
 pub use unit_owners::{INSTALLATION, bypass_by_unit};
 pub use unlisted::UnlistedService;

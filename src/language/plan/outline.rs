@@ -1,9 +1,11 @@
 use std::borrow::Cow;
 use std::collections::HashMap;
 
-use super::step::{Step, StepKind};
+use super::step::{PathStep, Step, StepKind};
+use crate::check::conventions::PathVerb;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{describe, describe_nodes};
+use crate::library::{PATH_FINISH, PATH_LOOK, PATH_PUT, PATH_RESTORE};
 use crate::syntax::{Arguments, Expression, Mode, TemplatePart, Test, Tree, without_spellings};
 
 /// A step in the script's own words, on one line, without its body.
@@ -24,6 +26,7 @@ pub fn describe_step(kind: &StepKind) -> String {
             Some(title) => format!("{} {title}", if call.acts { "run" } else { "probe" }),
             None => write_step(kind, Numbers::AsWritten),
         },
+        StepKind::Path(step) => step.describe(),
         other => write_step(other, Numbers::AsWritten),
     }
 }
@@ -141,6 +144,7 @@ fn write_step(kind: &StepKind, numbers: Numbers) -> String {
         }
         StepKind::Outage { why, .. } => format!("outage {}", describe(&why.node)),
         StepKind::Verb { verb, arguments, .. } => format!("{} {}", verb.name, words(arguments)),
+        StepKind::Path(step) => step.identify().to_owned(),
         StepKind::Value(value) => describe(&value.node),
     }
 }
@@ -180,4 +184,47 @@ fn words(arguments: &Arguments) -> String {
         .iter()
         .map(|(name, value)| format!("{}={}", name.node, describe(&value.node)));
     positional.chain(named).collect::<Vec<String>>().join(" ")
+}
+
+impl PathStep {
+    fn identify(&self) -> &'static str {
+        match self {
+            PathStep::Look(_) => PATH_LOOK,
+            PathStep::IfDifferent(_) => "if it differs",
+            PathStep::Put(_) => PATH_PUT,
+            PathStep::Restore(_) => PATH_RESTORE,
+            PathStep::Finish(_) => PATH_FINISH,
+        }
+    }
+
+    /// With the names of the verb's parameters in place of their values.
+    fn describe(&self) -> String {
+        match self {
+            PathStep::Look(verb) => format!("probe \"look at {}\"", subject(*verb)),
+            PathStep::IfDifferent(_) => self.identify().to_owned(),
+            PathStep::Put(verb) => format!("run \"{} {}\"", deed(*verb), subject(*verb)),
+            PathStep::Restore(verb) => format!("run \"restore {}\"", subject(*verb)),
+            PathStep::Finish(verb) => format!("run \"finish the change of {}\"", subject(*verb)),
+        }
+    }
+}
+
+fn subject(verb: PathVerb) -> &'static str {
+    match verb {
+        PathVerb::RememberPackages => "$names",
+        PathVerb::TakeBackPaths => "the paths of $of",
+        _ => "$target",
+    }
+}
+
+fn deed(verb: PathVerb) -> &'static str {
+    match verb {
+        PathVerb::Copy | PathVerb::Template => "copy $file to",
+        PathVerb::SetLine => "set a line of",
+        PathVerb::Link => "link",
+        PathVerb::MakeFolder => "prepare",
+        PathVerb::Remove => "remove",
+        PathVerb::RememberPackages => "record the installation of",
+        PathVerb::TakeBackPaths => "take back",
+    }
 }

@@ -10,8 +10,9 @@ use std::rc::Rc;
 use serde::Serialize;
 
 use super::limit::NodeLimit;
+use super::outline::describe_step;
 use super::service_target::ServiceTarget;
-use super::step::{OnStep, Plan, Step, StepId, StepKind};
+use super::step::{OnStep, PathStep, Plan, Step, StepId, StepKind};
 use crate::check::conventions::ON_FAILING_HOST;
 use crate::check::{Membership, VerbDefinition};
 use crate::diagnostic::Spanned;
@@ -358,6 +359,15 @@ impl<'p> Resolver<'p> {
                 body,
                 ..
             } => self.verb(scope, verb, arguments, body, flow),
+            // A plan shows the change, and not how a run looks before it and tidies up after it.
+            StepKind::Path(PathStep::IfDifferent(steps)) => {
+                inner.when = inner.when.max(When::Perhaps);
+                vec![self.inline(inner, &steps[..1], flow)]
+            }
+            StepKind::Path(PathStep::Put(_)) => {
+                let line = self.stand_in(scope, describe_step(&step.kind), step.span, None);
+                vec![Part::Command(Command::new(scope, line, false))]
+            }
             StepKind::Retry { body: steps, .. } => vec![body(Role::Main, steps)],
             StepKind::Within(_, steps) => vec![self.inline(inner, steps, flow)],
             StepKind::Try(steps, otherwise) => {
@@ -427,6 +437,7 @@ impl<'p> Resolver<'p> {
             StepKind::Manual { .. }
             | StepKind::Confirm { .. }
             | StepKind::Require(..)
+            | StepKind::Path(_)
             | StepKind::Value(_) => Vec::new(),
         }
     }

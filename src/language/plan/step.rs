@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::check::conventions::LOSING;
+use crate::check::conventions::{LOSING, ON_CHANGING_BLOCK, PathVerb};
 use crate::check::{Program, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::inventory::{DeclaredService, Inventory, NodeName};
@@ -52,10 +52,15 @@ pub const REBOOT_EVERY: std::time::Duration = std::time::Duration::from_secs(5);
 pub const SHORTEST_SECRET: usize = 4;
 
 impl OnStep {
-    /// The same, where `is_transfer` knows the verbs that only copy files.
-    pub fn tries_all_if(&self, is_transfer: impl Fn(&VerbDefinition) -> bool) -> bool {
+    /// Whether a host that fails stops no other: the block only looks, or only moves files on all at once.
+    pub fn tries_all(&self, program: &Program) -> bool {
         let is_parallel = matches!(self.mode, Mode::InParallel);
-        let copies = |step: &Step| matches!(&step.kind, StepKind::Verb { verb, .. } if is_transfer(verb) || verb.name == crate::check::conventions::ON_CHANGING_BLOCK);
+        let copies = |step: &Step| match &step.kind {
+            StepKind::Verb { verb, .. } => {
+                step.is_path_verb() || program.is_in_fetch(verb.span) || verb.name == ON_CHANGING_BLOCK
+            }
+            _ => false,
+        };
         let mut steps = self.body.iter();
         steps.all(|step| step.only_looks() || (is_parallel && copies(step)))
     }
@@ -277,11 +282,52 @@ pub enum StepKind {
         /// What it does.
         body: Vec<Step>,
     },
+    /// A part of a verb that changes a path.
+    Path(PathStep),
     /// An expression whose value is the block's.
     Value(Spanned<Expression>),
 }
 
+/// The planner puts these in place of the body of such a verb.
+#[derive(Debug, Clone)]
+pub enum PathStep {
+    /// Finds out what there is to do.
+    Look(PathVerb),
+    /// The put and its `undo`, unless the look has found nothing to do.
+    IfDifferent(Vec<Step>),
+    Put(PathVerb),
+    Restore(PathVerb),
+    /// Lets the host forget the change.
+    Finish(PathVerb),
+}
+
+impl PathStep {
+    /// Whether it sends a change itself.
+    pub fn acts(&self) -> bool {
+        matches!(
+            self,
+            PathStep::Put(_) | PathStep::Restore(_) | PathStep::Finish(_)
+        )
+    }
+}
+
 impl Step {
+    /// Whether it calls a verb that has steps for paths.
+    pub fn is_path_verb(&self) -> bool {
+        let StepKind::Verb { body, .. } = &self.kind else {
+            return false;
+        };
+        body.first().is_some_and(Step::is_path_step)
+    }
+
+    /// Whether it is one of them, or the `try` around the finish.
+    pub fn is_path_step(&self) -> bool {
+        match &self.kind {
+            StepKind::Try(body, _) => body.first().is_some_and(Step::is_path_step),
+            kind => matches!(kind, StepKind::Path(_)),
+        }
+    }
+
     /// The heading of a Markdown page that it stands for: a note that nobody wrote as one.
     pub fn heading(&self) -> Option<&str> {
         if let StepKind::Simple(SimpleWord::Note, text) = &self.kind
@@ -316,6 +362,7 @@ impl Step {
     pub fn acts(&self) -> bool {
         match &self.kind {
             StepKind::Command(call) => call.acts,
+            StepKind::Path(step) if step.acts() => true,
             StepKind::Service(call) => call.action.node != ServiceAction::Status,
             StepKind::Reboot(_)
             | StepKind::Losing(..)
@@ -340,6 +387,7 @@ impl StepKind {
             | StepKind::For(_, _, body)
             | StepKind::Retry { body, .. }
             | StepKind::Outage { body, .. }
+            | StepKind::Path(PathStep::IfDifferent(body))
             | StepKind::Verb { body, .. } => vec![body],
             StepKind::Undo(body, otherwise) => vec![body, otherwise],
             StepKind::Finally(body) => vec![body],
@@ -361,6 +409,7 @@ impl StepKind {
             | StepKind::Let { source: None, .. }
             | StepKind::Require(..)
             | StepKind::Wait { otherwise: None, .. }
+            | StepKind::Path(_)
             | StepKind::Value(_) => Vec::new(),
         }
     }
@@ -395,6 +444,7 @@ fn look_for_acts<'p>(steps: &'p [Step], in_outage: bool, found: &mut Option<Acti
             },
             StepKind::Losing(..) | StepKind::Reboot(_) | StepKind::Leave(..) => (true, true),
             StepKind::Command(call) => (call.acts, false),
+            StepKind::Path(step) => (step.acts(), false),
             StepKind::Verb { verb, .. } => {
                 let leaves = verb.memberships.iter().any(|membership| !membership.joins);
                 (!verb.memberships.is_empty(), leaves)

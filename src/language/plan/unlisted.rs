@@ -87,9 +87,7 @@ impl Search<'_, '_> {
         let program = &self.resolver.plan.program;
         for resolved in steps {
             match (&resolved.step.kind, resolved.scope.node()) {
-                (StepKind::Verb { verb, .. }, Some(node))
-                    if program.sends_file(verb) || program.changes_path(verb) =>
-                {
+                (StepKind::Verb { verb, .. }, Some(node)) if program.changes_path(verb) => {
                     self.changed.insert(node.clone());
                     continue;
                 }

@@ -388,23 +388,9 @@ impl<'p> PreviewBuilder<'p> {
         let perhaps = |title| block(title, When::Perhaps, self.steps(body));
         let after_failure = |title, items| block(title, When::AfterFailure, items);
         match (&step.kind, role) {
-            (StepKind::Verb { verb, .. }, _) if program.is_template(verb) => {
-                let mut items = vec![remark("renders the template for this node")];
-                items.extend(self.copy(scope));
-                items
+            (StepKind::Verb { verb, .. }, _) if let Some(path_verb) = program.path_verb(verb) => {
+                self.path_change(scope, path_verb, verb)
             }
-            (StepKind::Verb { verb, .. }, _)
-                if program.origin(verb.span) == Origin::FILES && verb.name == "remember-packages" =>
-            {
-                Vec::new()
-            }
-            // A copy is shown as one command, without the cleanup that it leaves to its caller.
-            (StepKind::Verb { verb, .. }, _)
-                if program.origin(verb.span) == Origin::FILES && verb.name == "copy" =>
-            {
-                self.copy(scope)
-            }
-            (StepKind::Verb { verb, .. }, _) if program.changes_path(verb) => self.path_change(scope, verb),
             (StepKind::Verb { verb, .. }, _) if program.is_check_verb(verb, Hook::FirstReturn) => {
                 // A module that does not watch says so.
                 if let [only] = body

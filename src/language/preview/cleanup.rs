@@ -3,7 +3,6 @@
 use super::builder::{PreviewBuilder, block, remark};
 use super::english::as_clause;
 use super::{PreviewItem, When};
-use crate::check::Origin;
 use crate::plan::StepKind;
 use crate::plan::resolve::{Part, Resolved, Role};
 
@@ -13,11 +12,6 @@ impl<'p> PreviewBuilder<'p> {
         let Resolved { step, scope, parts } = resolved;
         let module = &*scope.frame.module;
         Some(match (&step.kind, &parts[..]) {
-            (StepKind::Undo(..) | StepKind::Finally(_), _)
-                if self.resolver.plan.program.origin(step.span) == Origin::FILES =>
-            {
-                Vec::new()
-            }
             (StepKind::Undo(..) | StepKind::Finally(_), _)
                 if self.resolver.plan.program.is_summarised(step.span) =>
             {

@@ -2,7 +2,7 @@
 
 use super::PreviewItem;
 use super::builder::{PreviewBuilder, described, remark};
-use crate::check::conventions::SET_LINE;
+use crate::check::conventions::PathVerb;
 use crate::check::{Origin, VerbDefinition};
 use crate::diagnostic::{Span, Spanned};
 use crate::evaluate::describe;
@@ -116,7 +116,7 @@ impl PreviewBuilder<'_> {
     }
 
     /// A `copy` in short, for a reader, and how a run differs.
-    pub fn copy(&self, scope: &Scope) -> Vec<PreviewItem> {
+    fn copy(&self, scope: &Scope) -> Vec<PreviewItem> {
         let operands = self.copy_operands(scope, |it| self.resolver.word(scope, it).0);
         let [has_file, has_target] = ["file", "target"].map(|it| self.resolver.word(scope, &variable(it)).1);
         let text = operands.command(format!("cat >{}", operands.target));
@@ -134,11 +134,20 @@ impl PreviewBuilder<'_> {
     }
 
     /// The commands that a person would type. That for `set-line` is too long to read.
-    pub fn path_change(&self, scope: &Scope, verb: &VerbDefinition) -> Vec<PreviewItem> {
-        if verb.name != SET_LINE {
-            let by_hand = self.resolver.plan.program.verb_by_hand(verb);
-            return by_hand.map_or(Vec::new(), |verb| self.by_hand(scope, &verb.body));
+    pub fn path_change(&self, scope: &Scope, path_verb: PathVerb, verb: &VerbDefinition) -> Vec<PreviewItem> {
+        match path_verb {
+            PathVerb::Copy => self.copy(scope),
+            PathVerb::Template => {
+                let mut items = vec![remark("renders the template for this node")];
+                items.extend(self.copy(scope));
+                items
+            }
+            PathVerb::SetLine => self.set_line(scope),
+            _ => self.by_hand(scope, &verb.body),
         }
+    }
+
+    fn set_line(&self, scope: &Scope) -> Vec<PreviewItem> {
         let [target, line, pattern] =
             ["target", "line", "replacing"].map(|name| self.resolver.word(scope, &variable(name)).0);
         let place = match pattern.as_str() {

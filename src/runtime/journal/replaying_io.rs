@@ -161,7 +161,7 @@ impl SharedReplies for ReplayingIo<'_> {
 }
 
 fn key_of(request: &Request) -> OperationKey {
-    OperationKey::of(&request.path, request.node.as_ref(), request.command.as_str())
+    OperationKey::of(&request.path, request.node.as_ref(), &request.identity())
 }
 
 /// An act of which still nobody knows whether it was done.
@@ -524,12 +524,12 @@ impl Transport for ReplayingIo<'_> {
                 at_ms: self.now_ms(),
                 path: request.path.as_str().to_owned(),
                 node,
-                command: request.command.as_str().to_owned(),
+                command: request.identity().into_owned(),
                 is_done,
                 by: settlement.by.clone(),
             })),
             None => self.unknown.borrow_mut().push(StillUnknown {
-                request: request.command.as_str().to_owned(),
+                request: request.identity().into_owned(),
                 node,
                 path: request.path.clone(),
                 why: settlement.by.clone(),

@@ -14,13 +14,15 @@ use crate::diagnostic::Spanned;
 use crate::evaluate::{ExecutionTarget, error_summary};
 use crate::inventory::NodeName;
 use crate::journal::{CaughtBy, EventKind, RunFailureKind, StepResult, before_cut};
-use crate::library::Observation;
+use crate::library::{Observation, PathRequest};
 use crate::messages;
 use crate::plan::{ServiceTarget, Step, describe_step};
 use crate::shell::{OPEN_OUTPUT_MARK, OrderKind, starts_units, take_warnings};
 use crate::syntax::{CommandCall, Expression, TemplatePart, Test};
-use crate::transport::{Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError};
-use crate::value::{CommandLine, Secret, Transfer, Type, Value};
+use crate::transport::{
+    Input, Outcome, Purpose, Question, QuestionKind, Request, TransportError, identify_command,
+};
+use crate::value::{CommandLine, Transfer, Type, Value};
 
 /// How long `run` and service commands may take unless told.
 pub(super) const ACT_LIMIT: Duration = Duration::from_secs(300);
@@ -44,11 +46,13 @@ pub(super) enum CompletionCheck {
     Service(ServiceTarget, bool),
     /// `done when GUARD`
     Guard(Spanned<Test>),
+    /// This request about a path.
+    Path(Arc<PathRequest>),
     /// The node has another boot id than this.
     NewBoot(String),
     /// Nothing, but it is safe to repeat, because its guards are checked again: a restart.
     Repetition(ServiceTarget),
-    /// Nothing, but a second try does no harm: a note of the module `files`.
+    /// Nothing, but a second try does no harm: a note on a host.
     Needless,
     /// Nothing but a person.
     Nobody,
@@ -84,8 +88,8 @@ pub(super) struct Act {
     pub has_reply: Cell<bool>,
     /// The exit status of the last one.
     status: Cell<Option<i32>>,
-    /// Whether it asks for the local source of a `copy`, which the run reads itself.
-    pub reads_source: bool,
+    /// What the command asks, if it is one of those that change paths.
+    pub path_request: Option<Arc<PathRequest>>,
 }
 
 impl Act {
@@ -106,7 +110,7 @@ impl Act {
             observation: Cell::default(),
             has_reply: Cell::default(),
             status: Cell::default(),
-            reads_source: false,
+            path_request: None,
         }
     }
 
@@ -153,11 +157,6 @@ impl Executor<'_> {
             }
             prepared => prepared?,
         };
-        if let Some(change) = HostChange::of(self, context).filter(|_| !call.acts)
-            && let Some(answer) = Box::pin(change.answer(&act.command)).await
-        {
-            return Ok(answer);
-        }
         let observed = self.observed_services(context, call);
         let watch = self.watch();
         let is_doubted = watch.doubts(context, call);
@@ -168,7 +167,7 @@ impl Executor<'_> {
             changed = Some(watch.before_change(context, Change::Command(call)).await?);
         }
         let outcome = if is_doubted || observed.is_empty() {
-            self.send_command(context, call, &act).await
+            self.send_command(context, &act).await
         } else {
             Box::pin(self.observed_command(context, call, &mut act, observed)).await
         };
@@ -183,12 +182,7 @@ impl Executor<'_> {
         outcome
     }
 
-    pub(super) async fn send_command(
-        &self,
-        context: &ExecutionContext,
-        call: &CommandCall,
-        act: &Act,
-    ) -> StepOutcome {
+    pub(super) async fn send_command(&self, context: &ExecutionContext, act: &Act) -> StepOutcome {
         let carried_out = self.carry_out(context, act).await;
         // Nobody knows what a raw command has started or stopped.
         self.state.borrow_mut().epoch += 1;
@@ -202,23 +196,32 @@ impl Executor<'_> {
             )),
             Ok(None) => Ok(Value::unknown("the dry run skipped the command")),
             Err(Interrupt::RunFailure(failure)) if failure.kind == RunFailureKind::Unknown => {
-                if let Some(test) = &call.done_when {
-                    let verdict = self
-                        .measured(context, |evaluator, frame| evaluator.judge(frame, test))
-                        .await?;
-                    if verdict.holds() {
-                        let (place, by) = (context.place(), CaughtBy::DoneWhen);
-                        self.record(EventKind::Caught {
-                            place,
-                            by,
-                            failure: *failure,
-                        });
-                        return Ok(Value::text(""));
-                    }
+                if !Box::pin(self.is_done_all_the_same(context, act)).await? {
+                    return Err(Interrupt::RunFailure(failure));
                 }
-                Err(Interrupt::RunFailure(failure))
+                self.record(EventKind::Caught {
+                    place: context.place(),
+                    by: CaughtBy::DoneWhen,
+                    failure: *failure,
+                });
+                Ok(Value::text(""))
             }
             Err(interrupt) => Err(interrupt),
+        }
+    }
+
+    /// One look after a command whose outcome is unknown.
+    async fn is_done_all_the_same(&self, context: &ExecutionContext, act: &Act) -> Result<bool, Interrupt> {
+        match (&act.settles, HostChange::of(self, context)) {
+            (CompletionCheck::Guard(test), _) => {
+                let verdict = self.measured(context, |evaluator, frame| evaluator.judge(frame, test));
+                Ok(verdict.await?.holds())
+            }
+            (CompletionCheck::Path(check), Some(change)) => {
+                let (is_done, _) = change.ask_whether_done(check).await;
+                Ok(is_done == Some(true))
+            }
+            _ => Ok(false),
         }
     }
 
@@ -244,8 +247,8 @@ impl Executor<'_> {
         let uses_client = template.parts.iter().any(|part| {
             matches!(&part.node, TemplatePart::Variable(it) if program.settings.own(&context.frame.module, &it.name.node).is_some_and(|it| it.about.is_none()))
         });
-        // The values of `copy` and `fetch` are only names of files.
-        let is_transfer = program.origin(call.command.span) == Origin::FILES;
+        // The values of `fetch` are only names of files.
+        let is_transfer = program.is_in_fetch(call.command.span);
         if !has_values || uses_client || is_transfer || (call.acts && !is_own) {
             return Ok(());
         }
@@ -273,11 +276,6 @@ impl Executor<'_> {
         self.judge_values(context, call, command.as_str())?;
         let mut act = Act::new(describe_step(&step.kind), command);
         act.may_disconnect = call.may_disconnect;
-        act.reads_source = self.reads_source(call);
-        if call.acts && self.plan.program.origin(step.span) == Origin::FILES {
-            act.command.ends_soon = true;
-            act.settles = CompletionCheck::Needless;
-        }
         if let Some(test) = &call.done_when {
             act.settles = CompletionCheck::Guard(test.clone());
         }
@@ -306,10 +304,6 @@ impl Executor<'_> {
                 return Err(context.fail(RunFailureKind::Failed, messages::not_unicode(&first.name.node)));
             }
             act.input = Some(secret.into());
-        }
-        // The simulated machine describes the source of a `copy`. It reads a rendered text instead, after a first line.
-        if let (Some(rendered), ExecutionTarget::Local) = (&context.rendered, &context.frame.place) {
-            act.input = Some(Secret::new(format!("rendered\n{}", rendered.text.reveal())).into());
         }
         if call.has_local_file() {
             Box::pin(self.attach_files(context, call, &mut act)).await?;
@@ -392,14 +386,10 @@ impl Executor<'_> {
 
     async fn send_once(&self, context: &ExecutionContext, act: &Act) -> Result<Option<Outcome>, Interrupt> {
         let place = context.place();
-        let node = match &context.frame.place {
-            ExecutionTarget::Node(node) => Some(node.clone()),
-            ExecutionTarget::Local => None,
-            ExecutionTarget::Nowhere => {
-                let message = messages::needs_node(&format!("`{}`", act.what));
-                return Err(context.fail(RunFailureKind::Failed, message));
-            }
-        };
+        if context.frame.place == ExecutionTarget::Nowhere {
+            let message = messages::needs_node(&format!("`{}`", act.what));
+            return Err(context.fail(RunFailureKind::Failed, message));
+        }
         let command = Some(act.command.to_string());
         if act.purpose == Purpose::Act || (self.is_dry_run() && act.output_file.is_some()) {
             if context.turn.is_unchanged && !self.is_dry_run() {
@@ -411,13 +401,17 @@ impl Executor<'_> {
             }
             self.leave_out(context)?;
             self.check_deadline(context)?;
+            let identity = identify_command(&act.command, act.path_request.as_deref());
             let effect = act.command.kind.is_of_service().then_some(&act.settles);
             self.reconciler()
-                .compare_before_change(context, act.command.as_str(), effect)
+                .compare_before_change(context, &identity, effect)
                 .await?;
             self.opening_guards().pass_change(context);
             if act.purpose == Purpose::Act {
                 note_acting(self, context);
+            }
+            if let Some((request, change)) = act.path_request.as_ref().zip(HostChange::of(self, context)) {
+                change.note_pending(request);
             }
             if self.is_dry_run() {
                 self.state.borrow_mut().held_back = true;
@@ -444,30 +438,16 @@ impl Executor<'_> {
             command,
         });
         let began = self.now();
-        let request = Request {
-            as_root: act.command.runs_as_root(context.as_root && node.is_some()),
-            node,
-            command: context.sending(&act.command),
-            input: act.input.clone(),
-            output_file: act.output_file.clone(),
-            limit: act.limit.or(self.options.timeout).unwrap_or(ACT_LIMIT),
-            purpose: act.purpose,
-            may_disconnect: act.may_disconnect,
-            path: context.path.clone(),
-            // A saved file may be the backup of what a later step has damaged.
-            is_kept: context.is_kept || (act.purpose == Purpose::Probe && act.output_file.is_some()),
-            secrets: self.secrets(),
-        };
+        let request = self.request_of(context, act);
         self.end_reading(context);
-        let mut replied = if act.reads_source {
-            Box::pin(self.answer_source(context, &request)).await
-        } else {
-            self.io.transport.carry_out(&request).await
+        let mut replied = match self.local_source(&request) {
+            Some(source) => Box::pin(source.read(&request)).await,
+            None => self.io.transport.carry_out(&request).await,
         };
         self.end_reading(context);
         // `copy` notes its file itself, because it sends none to a host that is up to date.
         if let Some(file) = act.input.as_ref().and_then(|input| input.file.as_ref())
-            && self.plan.program.origin(context.span) != Origin::FILES
+            && act.path_request.is_none()
         {
             self.note_local_file(context, file);
         }
@@ -555,12 +535,26 @@ impl Executor<'_> {
         if has_left {
             self.services().note_effect(context, act, judged.is_ok());
         }
-        if let (Ok(outcome), Purpose::Act) = (&judged, act.purpose)
-            && let Some(change) = HostChange::of(self, context)
-        {
-            change.note_backup(&outcome.output);
-        }
         judged.map(Some)
+    }
+
+    pub(super) fn request_of(&self, context: &ExecutionContext, act: &Act) -> Request {
+        let node = context.node().cloned();
+        Request {
+            as_root: act.command.runs_as_root(context.as_root && node.is_some()),
+            node,
+            command: context.sending(&act.command),
+            path_request: act.path_request.clone(),
+            input: act.input.clone(),
+            output_file: act.output_file.clone(),
+            limit: act.limit.or(self.options.timeout).unwrap_or(ACT_LIMIT),
+            purpose: act.purpose,
+            may_disconnect: act.may_disconnect,
+            path: context.path.clone(),
+            // A saved file may be the backup of what a later step has damaged.
+            is_kept: context.is_kept || (act.purpose == Purpose::Probe && act.output_file.is_some()),
+            secrets: self.secrets(),
+        }
     }
 
     /// Shows what an act would change, where that can be shown.
@@ -586,6 +580,11 @@ impl Executor<'_> {
         }
         let shown = Act {
             input: act.input.clone(),
+            path_request: act
+                .path_request
+                .as_ref()
+                .and_then(|put| put.preview())
+                .map(Arc::new),
             purpose: Purpose::Probe,
             limit: Some(PROBE_LIMIT),
             // `diff` ends with 1, and a host may lack it.

@@ -8,7 +8,6 @@ use futures_util::future::LocalBoxFuture;
 use super::change::{HostChange, has_failed};
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome, Undoing};
 use super::executor::Executor;
-use crate::check::Origin;
 use crate::check::conventions::{Hook, HookSet};
 use crate::diagnostic::text::replace_internal_names;
 use crate::journal::{
@@ -96,8 +95,8 @@ impl Cleanup {
     }
 
     /// Whether it belongs to a `copy` or an `install`: the restore, or the step after which the host forgets the change.
-    pub fn is_of_pending(&self, plan: &Plan) -> bool {
-        plan.program.origin(self.place.span) == Origin::FILES
+    pub fn is_of_pending(&self) -> bool {
+        self.steps.iter().any(Step::is_path_step)
     }
 
     pub fn stage(&self, plan: &Plan) -> Stage {
@@ -158,8 +157,7 @@ impl Executor<'_> {
         // Nobody completes a check of quorate's own by hand.
         let is_check = !steps.iter().any(Step::acts) && context.hooks.contains(Hook::ChangingBlock);
         // Nor is a pending change forgotten by hand: the next run of the job does that.
-        let is_forgetting =
-            due == Due::AfterSuccess && self.plan.program.origin(context.span) == Origin::FILES;
+        let is_forgetting = due == Due::AfterSuccess && steps.iter().any(Step::is_path_step);
         match (self.is_dry_run() || is_check || is_forgetting, due) {
             (true, Due::AfterSuccess | Due::Always) => {}
             // Only a failure brings it about, so that it is shown here or never.
@@ -282,7 +280,7 @@ impl Executor<'_> {
                 }
                 _ => {
                     self.settle_cleanup(&cleanup);
-                    if cleanup.due == Due::AfterSuccess && cleanup.is_of_pending(self.plan) {
+                    if cleanup.due == Due::AfterSuccess && cleanup.is_of_pending() {
                         HostChange::of(self, &cleanup.context).inspect(|change| change.put_off(&cleanup));
                     }
                     continue;
@@ -492,7 +490,7 @@ pub(super) fn take_lasting(plan: &Plan, cleanups: &mut Vec<Cleanup>, lasting: La
         }
     }
     let lasts = |it: &mut Cleanup| {
-        it.is_of_pending(plan)
+        it.is_of_pending()
             || (lasting != Lasting::Restores
                 && it.stage(plan) != Stage::Tidy
                 && !done_now.contains(&it.place))
@@ -502,6 +500,9 @@ pub(super) fn take_lasting(plan: &Plan, cleanups: &mut Vec<Cleanup>, lasting: La
 
 /// The words of a step with the values of its internal variables, where these are short texts.
 fn fill_in_internal(words: &str, context: &ExecutionContext) -> String {
+    if let Some(restore) = context.path_work.as_ref().and_then(|work| work.restore()) {
+        return format!("run \"{}\"", restore.title());
+    }
     replace_internal_names(words, |name| match context.frame.scope.get(name)? {
         Value::Text(text) if !text.contains('\n') => Some(text.to_string()),
         Value::Node(node) => Some(node.to_string()),

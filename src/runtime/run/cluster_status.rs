@@ -14,7 +14,7 @@ use super::session_state::SessionState;
 use crate::check::conventions::{GLANCE, HEALTHY};
 use crate::check::{Members, ServiceDefinition};
 use crate::diagnostic::{Span, Spanned};
-use crate::evaluate::{Ask, Context, ExecutionTarget, Frame, Reply, Stop};
+use crate::evaluate::{Ask, AskKind, Context, ExecutionTarget, Frame, Reply, Stop};
 use crate::guard::Verdict;
 use crate::inventory::NodeSet;
 use crate::journal::Event;
@@ -124,6 +124,7 @@ fn see(evaluator: &Context<'_>, facts: &[&str]) -> Result<Sight, Stop> {
             command: CommandLine::from_quoted("true"),
             limit: ANSWER_LIMIT,
             input: None,
+            kind: AskKind::Probe,
         };
         let replied = evaluator.measured.reply(&ask);
         let replied = needs.take(replied.ok_or_else(|| Stop::Need(vec![ask])));

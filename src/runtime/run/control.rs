@@ -7,7 +7,6 @@ use super::cleanup::Cleanups;
 use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::{RepeatedBlock, fails};
-use crate::check::Origin;
 use crate::check::conventions::Hook;
 use crate::diagnostic::Spanned;
 use crate::evaluate::describe;
@@ -49,10 +48,7 @@ impl Executor<'_> {
             .await?;
         // After a question about this value, the next resume must see what a person has repaired.
         let first = RepeatedBlock(self).first_value(context, name, value);
-        // Until a `copy` has sent its file, a resume looks at both sides again: either may have been repaired.
-        let is_of_copy = self.plan.program.origin(context.span) == Origin::FILES
-            && context.frame.scope.get("target").is_some();
-        let mut inner = if first.is_some() || is_of_copy {
+        let mut inner = if first.is_some() {
             self.watching(context, value)
         } else {
             self.watching(&context.keeping_replies(), value)

@@ -12,7 +12,7 @@ use crate::diagnostic::Span;
 use crate::evaluate::{ExecutionTarget, Frame};
 use crate::inventory::NodeName;
 use crate::journal::{RunFailure, RunFailureKind, StepPlace};
-use crate::library::RenderError;
+use crate::library::{Backup, PathRequest, RenderError};
 use crate::plan::{ServiceTarget, Step, StepId};
 use crate::syntax::{Tree, Variable, find_all};
 use crate::transport::StepPath;
@@ -29,6 +29,35 @@ pub(super) struct Rendered {
     pub is_secret: bool,
     /// The local files that it was made of.
     pub files: Vec<std::path::PathBuf>,
+}
+
+/// What the look of a verb for paths has left for its other steps.
+#[derive(Debug)]
+pub(super) enum PathWork {
+    Put(PathRequest),
+    /// `put-back` finishes the change that `take-out` has made.
+    Left(Backup),
+}
+
+impl PathWork {
+    fn put(&self) -> Option<&PathRequest> {
+        match self {
+            PathWork::Put(request) => Some(request),
+            PathWork::Left(_) => None,
+        }
+    }
+
+    pub fn restore(&self) -> Option<PathRequest> {
+        self.put()?.undo()
+    }
+
+    pub fn backup(&self) -> Option<Backup> {
+        match self {
+            PathWork::Put(PathRequest::Put(change)) => Some(change.backup()),
+            PathWork::Put(_) => None,
+            PathWork::Left(backup) => Some(backup.clone()),
+        }
+    }
 }
 
 /// What a statement is carried out in: the meaning of names, the current node, and the blocks around it.
@@ -98,6 +127,8 @@ pub(super) struct ExecutionContext {
     pub recent_value: Option<Rc<OpeningValue>>,
     /// Inside `template`: what `copy` sends in place of its file.
     pub rendered: Option<Rc<Rendered>>,
+    /// Inside a verb that changes a path: what its look has found to do.
+    pub path_work: Option<Rc<PathWork>>,
     /// Inside a `let` with the name of a secret: that name.
     pub secret_name: Option<Arc<str>>,
     /// In a simulation: what is noted about the replies of the current measurement.

@@ -327,7 +327,7 @@ impl Executor<'_> {
                         let has_own_failure = step.kind.bodies().is_empty();
                         match self.decide(context, has_own_failure, interrupt).await? {
                             // The person may have repaired the file.
-                            Next::Again if self.plan.program.origin(step.span) == Origin::FILES => {
+                            Next::Again if step.is_path_step() => {
                                 self.plan.files.forget();
                             }
                             Next::Again => {}
@@ -436,6 +436,7 @@ impl Executor<'_> {
                 name,
                 body,
             } => self.verb(context, verb, arguments, (name, body), cleanups).await,
+            StepKind::Path(step) => Box::pin(self.path_step(context, step, cleanups)).await,
             StepKind::Value(value) => {
                 let inner = self.watching(context, value);
                 let found = self.value(&inner, value).await;

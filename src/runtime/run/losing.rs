@@ -12,7 +12,7 @@ use super::gate::inhibitors::await_inhibitors;
 use super::progress::Progress;
 use super::watch::{Change, Changed, Went};
 use crate::check::conventions::Hook;
-use crate::evaluate::{Ask, Reply};
+use crate::evaluate::{Ask, AskKind, Reply};
 use crate::inventory::{LEAVING, NodeName};
 use crate::journal::RunFailureKind;
 use crate::plan::{REBOOT_EVERY, ServiceTarget, Step, is_take_out, leaving_verbs};
@@ -238,6 +238,7 @@ impl Executor<'_> {
                     command,
                     limit,
                     input: None,
+                    kind: AskKind::Probe,
                 },
             )
             .await

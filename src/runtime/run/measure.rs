@@ -9,10 +9,9 @@ use super::act::PROBE_LIMIT;
 use super::evaluation_cache::EvaluationCache;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
-use crate::check::conventions::CHANGED_PROBE;
 use crate::diagnostic::Spanned;
 use crate::evaluate::{
-    Ask, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
+    Ask, AskKind, Context, EvaluateError, Frame, Groups, Mask, Measured, Reply, Stop, describe, error_summary,
 };
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{EventKind, RunFailure, RunFailureKind, RunHistory};
@@ -301,22 +300,20 @@ impl Executor<'_> {
         {
             return Reply::Silent(format!("{node} was taken out"));
         }
-        if let Some(path) = ask.command.as_str().strip_prefix(CHANGED_PROBE)
-            && !ask.command.is_own
-        {
-            let path = shlex::split(path).unwrap_or_default().concat();
+        if let AskKind::Changed(path) = &ask.kind {
             let state = self.state.borrow();
             let log = state.changes.get(&context.body());
-            let has_changed = log.is_some_and(|log| log.has_changed(&path));
+            let has_changed = log.is_some_and(|log| log.has_changed(path));
             return Reply::Ran {
-                status: 0,
-                output: Value::Bool(has_changed).to_string(),
+                status: i32::from(!has_changed),
+                output: String::new(),
                 errors: String::new(),
             };
         }
         let request = Request {
             node: ask.node.clone(),
             command: context.sending(&ask.command),
+            path_request: None,
             input: ask.input.clone().map(Into::into),
             output_file: None,
             limit: ask.limit,
@@ -467,6 +464,7 @@ impl Executor<'_> {
                 command,
                 limit: PROBE_LIMIT,
                 input: None,
+                kind: AskKind::Probe,
             },
         )
         .await

@@ -222,7 +222,7 @@ impl Executor<'_> {
             .flatten();
         let boot = async || self.boot_id(checks.as_ref()?, context.node()?).await.ok();
         let before = boot().await;
-        let outcome = self.send_command(context, call, act).await;
+        let outcome = self.send_command(context, act).await;
         if before.is_some() && outcome.is_ok() && boot().await != before {
             let ended: Vec<_> = services.iter().map(ServiceTarget::key).collect();
             return (

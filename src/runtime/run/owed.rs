@@ -3,7 +3,6 @@
 use super::change::HostChange;
 use super::execution_context::ExecutionContext;
 use super::executor::Executor;
-use crate::check::Origin;
 use crate::evaluate::{ExecutionTarget, describe};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::OwedCommand;
@@ -30,7 +29,7 @@ impl Executor<'_> {
 
     /// What a person would type in place of a cleanup. Those of `copy` send a program that is not for people.
     pub(super) fn owed_commands(&self, context: &ExecutionContext, steps: &[Step]) -> Vec<OwedCommand> {
-        if self.plan.program.origin(context.span) != Origin::FILES {
+        if !steps.iter().any(Step::is_path_step) {
             return self.commands_of(context, steps);
         }
         let change = HostChange::of(self, context);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::cleanup::Cleanups;
-use super::execution_context::{ExecutionContext, StepOutcome};
+use super::execution_context::{ExecutionContext, PathWork, StepOutcome};
 use super::executor::Executor;
 use super::state::State;
 use crate::evaluate::Scope;
@@ -48,6 +48,7 @@ struct CachedResult {
     at: Duration,
     value: Value,
     scope: Scope,
+    path_work: Option<Rc<PathWork>>,
     is_confirmed: bool,
     /// What is stopped in the current outage.
     stopped: Option<Vec<(ServiceTarget, NodeName)>>,
@@ -156,6 +157,7 @@ impl Executor<'_> {
             .recall_cached(&events[end.events.clone()]);
         *self.state.borrow_mut() = end.state.clone();
         context.frame.scope = end.scope.clone();
+        context.path_work.clone_from(&end.path_work);
         context.confirmed.set(end.is_confirmed);
         if let (Some(outage), Some(stopped)) = (&context.outage, &end.stopped) {
             outage.stopped.replace(stopped.clone());
@@ -193,6 +195,7 @@ impl Executor<'_> {
             at: self.now(),
             value: value.clone(),
             scope: context.frame.scope.clone(),
+            path_work: context.path_work.clone(),
             is_confirmed: context.confirmed.get(),
             stopped: context
                 .outage

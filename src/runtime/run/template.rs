@@ -63,7 +63,7 @@ impl Executor<'_> {
                     what: why,
                     command: None,
                 });
-                HostChange::of(self, context).inspect(|change| change.note_unrendered(inner));
+                HostChange::of(self, context).inspect(|change| change.assume_change(inner));
                 return Ok(None);
             }
             Err(RenderError::Unmeasured(why) | RenderError::LacksFacts(why, _)) if self.is_simulation() => {

@@ -10,12 +10,10 @@ use super::act::Act;
 use super::execution_context::{ExecutionContext, Interrupt};
 use super::executor::Executor;
 use super::resume::repeated::RepeatedBlock;
-use crate::check::Origin;
-use crate::check::conventions::SOURCE_PROBE;
-use crate::journal::RunFailureKind;
-use crate::library::{LocalFiles, Source};
-use crate::syntax::{CommandCall, Expression, TemplatePart};
-use crate::transport::{Input, Outcome, Request, TransportError, hash_bytes, read_names, stamp_of};
+use crate::journal::{RunFailureKind, SharedReplies};
+use crate::library::{LocalFiles, PathRequest, Source};
+use crate::syntax::CommandCall;
+use crate::transport::{Input, Outcome, Request, TransportError, hash_bytes, stamp_of};
 use crate::value::{Transfer, Type, Value};
 
 impl Executor<'_> {
@@ -37,39 +35,23 @@ impl Executor<'_> {
         }
     }
 
-    /// Whether this is the probe by which `copy` asks for its source. A simulated machine answers that itself, since it
-    /// also has the files that simulated steps have written.
-    pub(super) fn reads_source(&self, call: &CommandCall) -> bool {
-        let Expression::Text(template) = &call.command.node else {
-            return false;
+    /// Set if the request asks for the source of a `copy`. A simulated machine answers that itself, since it also has the
+    /// files that simulated steps have written.
+    pub(super) fn local_source<'r>(&'r self, request: &'r Request) -> Option<LocalSource<'r>> {
+        let PathRequest::ReadSource { file, has_mode, .. } = request.path_request.as_deref()? else {
+            return None;
         };
-        let is_probe =
-            |part: &TemplatePart| matches!(part, TemplatePart::Text(text) if text.contains(SOURCE_PROBE));
-        self.plan.program.origin(call.command.span) == Origin::FILES
-            && template.parts.iter().any(|part| is_probe(&part.node))
-            && !self.plan.inventory.is_simulated
-            && !self.is_simulation()
+        let is_real = !self.plan.inventory.is_simulated && !self.is_simulation();
+        is_real.then(|| LocalSource {
+            files: self.plan.files.clone(),
+            journal: self.resume.journal(),
+            file,
+            has_mode: *has_mode,
+            rendered: request.input.as_ref().map(|input| input.text.reveal()),
+        })
     }
 
-    /// The journal keeps the answer like any other.
-    pub(super) async fn answer_source(
-        &self,
-        context: &ExecutionContext,
-        request: &Request,
-    ) -> Result<Outcome, TransportError> {
-        let answer = async {
-            match describe_source(self.plan.files.clone(), context).await {
-                Ok(line) => Outcome::of(0, line + "\n", String::new()),
-                Err(why) => Outcome::of(1, String::new(), why + "\n"),
-            }
-        };
-        match self.resume.journal() {
-            Some(journal) => journal.remember(request, answer.boxed_local()).await,
-            None => Ok(answer.await),
-        }
-    }
-
-    /// Reads `input-file` and `output-file`, and the options that the module `files` adds to them.
+    /// Reads `input-file` and `output-file`, and the options that `fetch` adds to them.
     pub(super) async fn attach_files(
         &self,
         context: &ExecutionContext,
@@ -84,15 +66,7 @@ impl Executor<'_> {
         };
         if let Some(Value::Path(path)) = named("input-file", Type::Path).await? {
             act.command.ends_soon = true;
-            act.input = Some(
-                context
-                    .rendered
-                    .as_ref()
-                    .map_or_else(|| Input::of_file(&path), |rendered| rendered.text.clone().into()),
-            );
-            if let Some(Value::Text(names)) = named("only", Type::String).await? {
-                act.command.transfer = read_names(&names).map(|names| Arc::new(Transfer::Only(names)));
-            }
+            act.input = Some(Input::of_file(&path));
         }
         let Some(Value::Path(path)) = named("output-file", Type::Path).await? else {
             return Ok(());
@@ -121,25 +95,45 @@ impl Executor<'_> {
     }
 }
 
-/// The kind, the hash, the hash without modes, the mode, the size and the listing.
-async fn describe_source(files: Arc<dyn LocalFiles>, context: &ExecutionContext) -> Result<String, String> {
-    let file = context.text_of("file").unwrap_or_default();
-    let path = PathBuf::from(&file);
-    if let Some(rendered) = &context.rendered {
-        let mode = files.text(&path).map_err(|error| error.to_string())?.mode;
-        let text = rendered.text.reveal();
-        let sum = hash_bytes(text.as_bytes());
-        return Ok(format!("file {sum} - {mode:o} {} -", text.len()));
+/// The file or folder of a `copy`, on this machine.
+pub(super) struct LocalSource<'r> {
+    files: Arc<dyn LocalFiles>,
+    journal: Option<&'r dyn SharedReplies>,
+    file: &'r str,
+    has_mode: bool,
+    /// The text of a template, which takes the file's place.
+    rendered: Option<&'r str>,
+}
+
+impl LocalSource<'_> {
+    /// The journal keeps the reply like any other.
+    pub async fn read(self, request: &Request) -> Result<Outcome, TransportError> {
+        let answer = async {
+            match self.describe().await {
+                Ok(source) => Outcome::of(0, source.to_reply(), String::new()),
+                Err(why) => Outcome::of(1, String::new(), why + "\n"),
+            }
+        };
+        match self.journal {
+            Some(journal) => journal.remember(request, answer.boxed_local()).await,
+            None => Ok(answer.await),
+        }
     }
-    // A large file must not hold up the other hosts, or the renewal of the lock.
-    let read = tokio::task::spawn_blocking(move || files.source(&path));
-    let source = read.await.map_err(|error| error.to_string())??;
-    let has_mode = context.text_of("mode").is_some_and(|mode| !mode.is_empty());
-    match &*source {
-        Source::File { sum, mode, size } => Ok(format!("file {sum} - {mode:o} {size} -")),
-        Source::Folder { .. } if has_mode => Err(format!(
-            "{file} is a folder, so a mode cannot be applied: omit the mode (the files keep their own modes)"
-        )),
-        Source::Folder { sum, content, names } => Ok(format!("folder {sum} {content} - - {names}")),
+
+    async fn describe(&self) -> Result<Arc<Source>, String> {
+        let path = PathBuf::from(self.file);
+        if let Some(text) = self.rendered {
+            return Ok(Arc::new(Source::File {
+                sum: hash_bytes(text.as_bytes()),
+                mode: self.files.text(&path).map_err(|error| error.to_string())?.mode,
+                size: text.len() as u64,
+            }));
+        }
+        // A large file must not hold up the other hosts, or the renewal of the lock.
+        let files = self.files.clone();
+        let read = tokio::task::spawn_blocking(move || files.source(&path));
+        let source = read.await.map_err(|error| error.to_string())??;
+        source.refuse_mode(self.file, self.has_mode)?;
+        Ok(source)
     }
 }

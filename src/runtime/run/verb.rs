@@ -9,8 +9,8 @@ use super::execution_context::{ExecutionContext, Interrupt, StepOutcome};
 use super::executor::Executor;
 use super::resume::repeated::RepeatedBlock;
 use super::way_back::WayBack;
-use crate::check::conventions::Hook;
-use crate::check::{Membership, Origin, VerbDefinition};
+use crate::check::conventions::{Hook, PathVerb};
+use crate::check::{Membership, VerbDefinition};
 use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
@@ -90,7 +90,8 @@ impl Executor<'_> {
             }
         }
         let mut local_files = Vec::new();
-        if self.plan.program.is_template(verb) {
+        let path_verb = self.plan.program.path_verb(verb);
+        if path_verb == Some(PathVerb::Template) {
             let Some(rendered) = Box::pin(self.render_for_copy(context, &inner)).await? else {
                 return Ok(Value::text(""));
             };
@@ -117,9 +118,7 @@ impl Executor<'_> {
             }
             false => self.scoped_in((context, cleanups), inner.clone(), body).await,
         };
-        if verb.name == "copy"
-            && context.rendered.is_none()
-            && self.plan.program.origin(verb.span) == Origin::FILES
+        if path_verb == Some(PathVerb::Copy)
             && let Some(Value::Path(file)) = inner.frame.scope.get("file")
         {
             local_files.push(Path::new(&**file).to_owned());

@@ -35,6 +35,13 @@ for kind in file new folder; do
     ends 0 run job; [ ! -e handled ]
     no_leftovers
 
+    # So does the same runbook if 0.7.0 has left the change, although that release gave the job another name.
+    cut_short
+    notes | xargs sed -i 's/^j[0-9a-f]*/0123456789abcdef/'
+    ends 0 run other
+    ends 0 run job; rm handled
+    no_leftovers
+
     # A reload after the step clears it for every job.
     cut_short
     ends 0 run reload; reloads 1

@@ -236,15 +236,27 @@ fn stored_record_is_put_back() {
 
 /// The stand-ins in `tests/data/absence/standard` judge the return.
 fn put_back_stored(module: &str) {
+    put_back_by("absence/standard/put-back", module);
+}
+
+#[test]
+#[cfg_attr(feature = "without-user-namespaces", ignore = "it needs user namespaces")]
+fn put_back_finishes_the_paths_that_take_out_has_changed() {
+    for whose in ["own", "stored"] {
+        put_back_by("absence/with_paths/put-back", whose);
+    }
+}
+
+fn put_back_by(script: &str, case: &str) {
     let folder = tempfile::tempdir().expect("there is a temporary folder");
     let output = Command::new("unshare")
         .args(["--user", "--map-root-user", "--mount", "--net"])
-        .arg(data("absence/standard/put-back"))
-        .args([PROGRAM, module])
+        .arg(data(script))
+        .args([PROGRAM, case])
         .current_dir(folder.path())
         .stdin(Stdio::null())
         .output();
-    Told::of(&["put-back", module], output.expect("unshare starts")).ends(0);
+    Told::of(&["put-back", case], output.expect("unshare starts")).ends(0);
 }
 
 macro_rules! stored_records {

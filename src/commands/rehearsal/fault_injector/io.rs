@@ -50,7 +50,7 @@ impl Transport for FaultInjector<'_> {
             Purpose::Act => Crossing::Act,
             Purpose::Probe => Crossing::Probe,
         };
-        let words = request.command.as_str();
+        let words = &request.identity();
         let arrival = self
             .come_to(crossing, &request.path, request.node.as_ref(), words)
             .await;

@@ -61,8 +61,8 @@ impl<W: Write> LiveReport<'_, W> {
         };
         let key = (place.node.clone(), place.step);
         let command = self.in_flight.remove(&key).flatten();
-        let is_own = place.path.parts().any(|part| part.starts_with("let _"));
-        if is_own && *result == StepResult::Done && self.style.detail != Detail::Verbose {
+        if place.path.is_bookkeeping() && *result == StepResult::Done && self.style.detail != Detail::Verbose
+        {
             return;
         }
         let quoted = command.as_ref().map(|command| format!("`{command}`"));
@@ -109,7 +109,9 @@ impl<W: Write> LiveReport<'_, W> {
         command: Option<String>,
     ) -> (String, Option<String>) {
         match command {
-            Some(title) if self.captions.is_titled(place.span) => (title, None),
+            Some(title) if place.path.is_path_request() || self.captions.is_titled(place.span) => {
+                (title, None)
+            }
             command => join_command(place, what, command),
         }
     }

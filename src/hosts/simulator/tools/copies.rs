@@ -8,6 +8,10 @@ use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 use similar::TextDiff;
 
+use crate::library::Source;
+
+/// The mode of every simulated file.
+pub(super) const USUAL_MODE: u32 = 0o644;
 /// The largest file that is kept as it is, in bytes.
 const LARGEST: u64 = 1 << 20;
 /// How a file begins of which only the hash is kept: it is large, or no text.
@@ -31,6 +35,14 @@ pub(in crate::simulator) fn read_real(path: &Path) -> Option<String> {
         (&mut file).take(LARGEST).read_to_end(&mut bytes).ok()?;
     }
     Some(format!("{HASHED}{}", HEXLOWER.encode(&hash.finalize())))
+}
+
+pub(super) fn describe_file(text: &str) -> Source {
+    Source::File {
+        sum: hash(text),
+        mode: USUAL_MODE,
+        size: text.len() as u64,
+    }
 }
 
 pub(super) fn hash(text: &str) -> String {

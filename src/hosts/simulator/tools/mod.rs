@@ -3,12 +3,12 @@
 mod backups;
 pub(super) mod copies;
 pub(super) mod edits;
+pub(super) mod fetch;
 mod files;
 pub(super) mod filters;
 pub(super) mod host;
 pub(super) mod network;
 pub(super) mod packages;
-mod paths;
+pub(super) mod paths;
 pub(super) mod services;
-pub(super) mod transfers;
 pub(crate) mod trees;

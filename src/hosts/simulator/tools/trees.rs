@@ -6,8 +6,8 @@ use std::path::Path;
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
 
-use super::copies::{compare, hash, read_real};
-use crate::simulator::task::Task;
+use super::copies::{compare, describe_file, hash, read_real};
+use crate::library::{PathState, Source};
 use crate::simulator::world::{Host, World};
 
 /// How the archive of a folder begins.
@@ -68,71 +68,63 @@ fn hash_all(files: &Files) -> String {
 }
 
 /// How the files of an archive differ from those in a folder.
-pub(super) fn differences(world: &World, task: &Task, target: &str) -> String {
-    let files = read_archived(&task.input);
+pub(super) fn differences(world: &World, host: usize, target: &str, archive: &str) -> String {
+    let files = read_archived(archive);
     let differences = files.iter().map(|(name, text)| {
         let path = format!("{target}/{name}");
-        compare(
-            &world.read_file(task.host, &path).unwrap_or_default(),
-            text,
-            &path,
-        )
-        .1
+        compare(&world.read_file(host, &path).unwrap_or_default(), text, &path).1
     });
     differences.collect()
 }
 
-/// The kind, hash, mode and names of a file or folder on the machine that runs the script.
-pub(super) fn describe_own(world: &World, path: &str, mode: &str) -> Result<[String; 4], String> {
-    match world.read_own_file(Path::new(path)) {
-        None => Err(format!(
+/// A file or folder on the machine that runs the script.
+pub(super) fn describe_own(world: &World, path: &str) -> Result<Source, String> {
+    let Some(text) = world.read_own_file(Path::new(path)) else {
+        return Err(format!(
             "the source {path} does not exist on the machine that runs quorate"
+        ));
+    };
+    if !text.starts_with(ARCHIVE) {
+        return Ok(describe_file(&text));
+    }
+    let files = read_archived(&text);
+    let names: Vec<&String> = files.keys().collect();
+    Ok(Source::Folder {
+        sum: hash_all(&files),
+        content: hash_all(&files),
+        names: BASE64.encode(write(&names).as_bytes()),
+    })
+}
+
+/// Where the folder `file` goes.
+pub(super) fn place(target: &str, file: &str) -> Result<String, String> {
+    let name = file.rsplit('/').next().unwrap_or(file);
+    match target.strip_suffix('/') {
+        _ if ["", ".", ".."].contains(&name) => Ok(target.trim_end_matches('/').to_owned()),
+        Some(above) => Ok(format!("{above}/{name}")),
+        None if target.rsplit('/').next() == Some(name) => Ok(target.to_owned()),
+        None => Err(format!(
+            "use {target}/ as the destination to copy the folder itself, or {file}/ as the source to copy only its contents"
         )),
-        Some(text) if text.starts_with(ARCHIVE) && !mode.is_empty() => Err(format!(
-            "{path} is a folder, so a mode cannot be applied: omit the mode (the files keep their own modes)"
-        )),
-        Some(text) if text.starts_with(ARCHIVE) => {
-            let files = read_archived(&text);
-            let names: Vec<&String> = files.keys().collect();
-            let names = BASE64.encode(write(&names).as_bytes());
-            Ok(["folder".to_owned(), hash_all(&files), "-".to_owned(), names])
-        }
-        Some(text) => Ok(["file".to_owned(), hash(&text), "644".to_owned(), "-".to_owned()]),
     }
 }
 
-/// Where a folder goes, and whether it is `new`, the `same` or an `other` one.
-pub(super) fn inspect(
-    world: &World,
-    task: &Task,
-    target: &str,
-    file: &str,
-    sum: &str,
-) -> Result<(String, &'static str), String> {
-    let name = file.rsplit('/').next().unwrap_or(file);
-    let target = match target.strip_suffix('/') {
-        _ if ["", ".", ".."].contains(&name) => target.trim_end_matches('/').to_owned(),
-        Some(above) => format!("{above}/{name}"),
-        None if target.rsplit('/').next() == Some(name) => target.to_owned(),
-        None => {
-            let why = format!(
-                "use {target}/ as the destination to copy the folder itself, or {file}/ as the source to copy only its contents"
-            );
-            return Err(why);
-        }
-    };
-    let names = BASE64.decode(task.input.as_bytes()).unwrap_or_default();
+/// Compares a folder with the `names` and the `sum` of a source.
+pub(super) fn inspect(world: &World, host: usize, target: &str, names: &str, sum: &str) -> PathState {
+    if !world.is_directory(host, target) {
+        return PathState::New;
+    }
+    let names = BASE64.decode(names.as_bytes()).unwrap_or_default();
     let names: Vec<String> = serde_json::from_slice(&names).unwrap_or_default();
     let there = names.into_iter().filter_map(|name| {
-        let text = world.read_file(task.host, &format!("{target}/{name}"))?;
+        let text = world.read_file(host, &format!("{target}/{name}"))?;
         Some((name, text))
     });
-    let state = match (world.is_directory(task.host, &target), hash_all(&there.collect())) {
-        (false, _) => "new",
-        (true, there) if there == sum => "same",
-        (true, _) => "other",
-    };
-    Ok((target, state))
+    if hash_all(&there.collect()) == sum {
+        PathState::Same
+    } else {
+        PathState::Other
+    }
 }
 
 pub(super) fn put(world: &mut World, host: usize, target: &str, former: &str, archive: &str) {

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::{
-    BY_HAND, CHANGED, Hook, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, PASSES_CHECKS, PATH_VERBS,
-    READY_TO_LEAVE, WATCH, WORKS,
+    BY_HAND, CHANGED, Hook, ON_LEAVE_ALERTS, ON_LEAVE_HOST, ON_LEAVE_POOLS, PASSES_CHECKS, READY_TO_LEAVE,
+    WATCH, WORKS,
 };
 use crate::check::origin::Origin;
 use crate::check::program::{FactDefinition, GuardDefinition, Program, ServiceDefinition, VerbDefinition};
@@ -63,24 +63,10 @@ impl Program {
         self.origin(at) == Origin::BASE && (holds_it("responds") || holds_it("listens"))
     }
 
-    pub fn is_template(&self, verb: &VerbDefinition) -> bool {
-        verb.name == "template" && self.origin(verb.span) == Origin::FILES
-    }
-
-    /// Whether this is `copy` or `template`.
-    pub(crate) fn sends_file(&self, verb: &VerbDefinition) -> bool {
-        self.origin(verb.span) == Origin::FILES && ["copy", "template"].contains(&verb.name.as_str())
-    }
-
-    /// Whether this is `set-line`, `link`, `make-folder` or `remove`.
-    pub(crate) fn changes_path(&self, verb: &VerbDefinition) -> bool {
-        self.origin(verb.span) == Origin::FILES && PATH_VERBS.contains(&verb.name.as_str())
-    }
-
-    /// Whether this is one of those, or `install`. They change a host only if it differs.
+    /// Whether this verb changes a path, or is `install`. They change a host only if it differs.
     pub fn sets_changed(&self, verb: &VerbDefinition) -> bool {
         let installs = self.origin(verb.span) == Origin::PACKAGES && verb.name == "install";
-        self.sends_file(verb) || self.changes_path(verb) || installs
+        self.changes_path(verb) || installs
     }
 
     /// Whether `changed` is the fact of `files` in this module.

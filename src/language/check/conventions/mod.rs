@@ -2,8 +2,10 @@
 
 mod hook;
 mod lookup;
+mod path_verb;
 
 pub use hook::{Hook, HookSet};
+pub use path_verb::PathVerb;
 
 use crate::syntax::{Declaration, Expression, GuardCall, Script, Statement, Test, VerbCall, find_all};
 
@@ -60,16 +62,11 @@ pub const ON_CHANGING_BLOCK: &str = "on-changing-block";
 pub const ON_FAILING_HOST: &str = "on-failing-host";
 /// This one is skipped once another host of the same `on` has passed it.
 pub const ON_FIRST_RETURN: &str = "on-first-return";
-/// A fact of `files`, and its probe, which the run itself answers.
+/// A fact of `files`, which the run itself answers.
 pub(crate) const CHANGED: &str = "changed";
-pub const CHANGED_PROBE: &str = "quorate-changed";
-/// The probe by which `copy` asks for its local file or folder.
-pub const SOURCE_PROBE: &str = "quorate-source";
 /// Verbs of `files` that the checker knows.
 pub(crate) const SET_LINE: &str = "set-line";
 pub(crate) const REMOVE: &str = "remove";
-/// Those that change a path on the host, without a local file.
-pub(crate) const PATH_VERBS: [&str; 4] = [SET_LINE, "link", "make-folder", REMOVE];
 /// Standard modules that a script has without a `use` line if it calls one of these verbs or guards.
 pub const IMPLIED_BY: [(&str, &[&str]); 3] = [
     (

@@ -32,7 +32,6 @@ pub(super) fn report_statements(root: &dyn Tree, hints: &Hints, findings: &mut F
         }
         if let Some(as_root) = option(call, "as-root")
             && matches!(hints.text_at(as_root.span), Some("yes" | "true"))
-            && !hints.is_copy_of("files", as_root.span)
         {
             ignored.push((Ignored::AsRootYes, as_root.span));
         }

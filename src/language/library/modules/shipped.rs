@@ -40,21 +40,11 @@ pub const RUNBOOKS: &[Shipped] = shipped!("scripts", ".runbook",
 /// The standard modules.
 pub const MODULES: &[Shipped] = shipped!("stdlib", ".runbook", "alertmanager" "base" "ceph" "elasticsearch" "etcd"
     "files" + shell_constants!("files",
-        "tree" = "prelude.sh";
+        "_prelude" = "prelude.sh";
+        "_gather" = "gather.sh";
         "_folders" = "folders.sh";
         "_listing" = "listing.awk";
-        "_permissions" = "permissions.sh";
-        "look" = "look.sh";
-        "_attributes" = "attributes.sh";
-        "_replace" = "replace.sh";
-        "survey" = "survey.sh";
-        "settle" = "settle.sh";
-        "_backup" = "backup.sh";
-        "_packages" = "packages.sh";
-        "_gather" = "gather.sh";
         "_keeping" = "keep.sh";
-        "_line" = "line.sh";
-        "_paths" = "paths.sh";
         "_taking-back" = "take-back.sh";
         "_record-reader" = "record.awk";
     );

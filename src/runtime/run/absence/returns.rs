@@ -1,6 +1,7 @@
 //! What `put-back` needs: the host as it was, and the `finally` blocks that the modules' verbs have reached, with their variables.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -9,12 +10,12 @@ use serde::{Deserialize, Serialize};
 use crate::check::conventions::{Hook, ON_LEAVE_POOLS};
 use crate::evaluate::Frame;
 use crate::inventory::Absence;
-use crate::library::HostState;
-use crate::plan::{Plan, ServiceTarget, Step, StepKind, steps_within};
+use crate::library::{Backup, HostState};
+use crate::plan::{PathStep, Plan, ServiceTarget, Step, StepKind, steps_within};
 use crate::run::cleanup::{Cleanup, Due};
-use crate::run::execution_context::ExecutionContext;
+use crate::run::execution_context::{ExecutionContext, PathWork};
 use crate::run::watch::Baseline;
-use crate::value::StoredValue;
+use crate::value::{StoredValue, Value};
 
 /// The data of a record. It is stored on nodes, so later releases must read it.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -49,12 +50,16 @@ pub(super) struct StoredBlock {
     /// The module of its variables.
     module: String,
     variables: BTreeMap<String, StoredValue>,
+    /// For the finish of a changed path.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    backup: Option<Backup>,
 }
 
 /// A block that runs when a healthy host returns. Those for a failure are left out: an unhealthy host stays out.
 pub(super) struct Block<'p> {
     pub verb: String,
-    number: usize,
+    /// A record knows it by any of these.
+    numbers: Range<usize>,
     step: &'p Step,
     pub steps: &'p Arc<Vec<Step>>,
     pub due: Due,
@@ -78,15 +83,31 @@ pub(super) fn blocks_in(steps: &[Step]) -> Vec<Block<'_>> {
             StepKind::Undo(_, steps) if !steps.is_empty() => Some((step, steps, Due::AfterSuccess)),
             _ => None,
         });
-        blocks.extend(own.enumerate().map(|(number, (step, steps, due))| Block {
-            verb: verb.qualified_name(),
-            number,
-            step,
-            steps,
-            due,
-        }));
+        let mut next = 0;
+        for (step, steps, due) in own {
+            let numbers = next..next + count_numbers(steps);
+            next = numbers.end;
+            blocks.push(Block {
+                verb: verb.qualified_name(),
+                numbers,
+                step,
+                steps,
+                due,
+            });
+        }
     }
     blocks
+}
+
+/// In a record, the finish of a copy has one number for a folder and one for a file.
+fn count_numbers(block: &[Step]) -> usize {
+    let is_of_copy =
+        |step: &Step| matches!(step.kind, StepKind::Path(PathStep::Finish(verb)) if verb.sends_file());
+    if block.iter().any(Step::is_path_step) && steps_within(block).any(is_of_copy) {
+        2
+    } else {
+        1
+    }
 }
 
 impl Returns {
@@ -139,9 +160,10 @@ impl Returns {
             let variables = variables.map(|(name, value)| Some((name.to_owned(), StoredValue::of(value)?)));
             self.blocks.push(StoredBlock {
                 verb: block.verb.clone(),
-                number: block.number,
+                number: block.numbers.start,
                 module: frame.module.to_string(),
                 variables: variables.collect::<Option<_>>().ok_or(&block.verb)?,
+                backup: cleanup.context.path_work.as_ref().and_then(|work| work.backup()),
             });
         }
         Ok(())
@@ -150,7 +172,21 @@ impl Returns {
 
 impl StoredBlock {
     pub fn is(&self, block: &Block<'_>) -> bool {
-        (&self.verb, self.number) == (&block.verb, block.number)
+        self.verb == block.verb && block.numbers.contains(&self.number)
+    }
+
+    /// A record of 0.7.0 or earlier has it in two variables.
+    fn backup(&self) -> Option<Backup> {
+        if self.backup.is_some() {
+            return self.backup.clone();
+        }
+        let Value::Row(found) = self.variables.get("_there")?.value() else {
+            return None;
+        };
+        Some(Backup {
+            path: self.variables.get("_path")?.value().to_string(),
+            slot: found.get("slot")?.to_string(),
+        })
     }
 
     /// The place where `take-out` reached the block.
@@ -161,6 +197,7 @@ impl StoredBlock {
         let fresh = Frame::fresh(&self.module, host.frame.place.clone());
         let variables = self.variables.iter();
         context.frame = variables.fold(fresh, |frame, (name, value)| frame.with(name, value.value()));
+        context.path_work = self.backup().map(|backup| Rc::new(PathWork::Left(backup)));
         context.at(block.step)
     }
 }

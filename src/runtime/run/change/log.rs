@@ -3,7 +3,7 @@
 use std::cell::RefMut;
 
 use super::HostChange;
-use super::pending::{Effect, PendingChange, any_counts, is_forgetting};
+use super::pending::{Effect, PendingChange, any_counts};
 use super::pools::Return;
 use crate::check::Origin;
 use crate::check::conventions::Hook;
@@ -80,15 +80,8 @@ pub(in crate::run) fn note_acting(run: &Executor<'_>, context: &ExecutionContext
     let Some(log) = state.changes.get_mut(&context.body()) else {
         return;
     };
-    match run.plan.program.origin(context.span) {
-        // A restore belongs to the change that it takes back.
-        Origin::FILES
-            if !is_forgetting(context) && !log.pending.iter().any(|change| change.is_at(context)) =>
-        {
-            log.pending.extend(PendingChange::of(context));
-        }
-        Origin::PACKAGES if !context.is_cleanup => log.has_changed_packages = true,
-        _ => {}
+    if run.plan.program.origin(context.span) == Origin::PACKAGES && !context.is_cleanup {
+        log.has_changed_packages = true;
     }
 }
 
@@ -117,8 +110,12 @@ impl HostChange<'_, '_> {
     pub fn note(&self, act: &Act, has_succeeded: bool) {
         let context = self.context;
         let program = &self.run.plan.program;
-        let is_copy = program.origin(context.span) == Origin::FILES;
-        if is_copy && is_forgetting(context) {
+        let is_copy = act.path_request.is_some();
+        if act
+            .path_request
+            .as_ref()
+            .is_some_and(|request| request.ending().is_some())
+        {
             return;
         }
         if is_copy {

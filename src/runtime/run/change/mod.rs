@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | survey, once for an `on` | `survey` | the `on` is refused before its first change |
 //! | admit | `admit` | nothing has changed |
-//! | change | the steps; `pools` takes the host out and returns it | roll back |
+//! | change | the steps, of which `paths` does those for files; `pools` takes the host out and returns it | roll back |
 //! | check | here: `works`, the comparison and the flaws, then the return, then the first host's watch | roll back |
 //! | roll back | `rollback`, from what `log` has noted | the host stays out |
 //! | commit | here: the undos are discarded, and the backups kept | roll back |
@@ -15,6 +15,7 @@
 mod admit;
 pub(super) mod log;
 mod notes;
+mod paths;
 mod pending;
 pub(super) mod pools;
 mod recorded_host;
@@ -73,7 +74,7 @@ impl<'c, 'w> HostChange<'c, 'w> {
         }
         if !has_failed(&outcome) {
             // The backups go last, since the `else` of an `undo` may still fail.
-            let is_own = |cleanup: &mut Cleanup| !cleanup.is_of_pending(run.plan);
+            let is_own = |cleanup: &mut Cleanup| !cleanup.is_of_pending();
             let own = cleanups.borrow_mut().extract_if(.., is_own).collect();
             outcome = run.clean_up(outcome, RefCell::new(own)).await;
         }

@@ -1,5 +1,4 @@
-//! The host has a note of each pending change, which the module `files` writes and removes. The run tells the module whose
-//! change it is, and whether the host's services have read it.
+//! The host has a note of each pending change. The run says whose change it is, and whether the host's services have read it.
 
 use std::future::ready;
 use std::time::Duration;
@@ -7,60 +6,79 @@ use std::time::Duration;
 use futures_util::FutureExt;
 
 use super::HostChange;
-use super::pending::{PendingChange, RESOLVED};
-use crate::check::Origin;
+use super::pending::{ChangedFile, PendingChange};
 use crate::journal::fingerprint;
+use crate::library::{ChangeName, Ending, EndingScope, Kept, PathRequest};
 use crate::plan::{describe_step, steps_within};
 use crate::run::cleanup::Cleanup;
 use crate::run::execution_context::ExecutionContext;
 use crate::run::executor::Executor;
 use crate::transport::{Outcome, Purpose, Request};
-use crate::value::{CommandLine, Value};
+use crate::value::CommandLine;
 
-/// `put-back` ends a change that another run has made: exactly that one, whatever its job.
-const ENDED_ELSEWHERE: &str = "committed all again -";
+/// What the journal has in place of a command.
+const NAMING: &str = ": name the change\n";
 
-/// The same for two runs with the same steps and arguments.
-fn fingerprint_job(run: &Executor<'_>) -> String {
-    let steps = steps_within(&run.plan.steps).map(|step| describe_step(&step.kind));
+/// The same for two runs with the same steps and arguments, also with another release: quorate's own steps do not count.
+/// The letter tells it from the names that releases up to 0.7.0 gave.
+fn name_job(run: &Executor<'_>) -> String {
+    let program = &run.plan.program;
+    let written = steps_within(&run.plan.steps).filter(|step| !program.origin(step.span).is_of_quorate());
+    let steps = written.map(|step| describe_step(&step.kind));
     let arguments = run
         .plan
         .arguments
         .iter()
         .map(|(name, value)| format!("{name}={value}"));
     let lines: Vec<String> = steps.chain(arguments).collect();
-    fingerprint(&run.masked(lines.join("\n")))
+    format!("j{}", fingerprint(&run.masked(lines.join("\n"))))
+}
+
+fn nameless() -> ChangeName {
+    ChangeName {
+        job: "-".to_owned(),
+        run: "-".to_owned(),
+        is_first: false,
+    }
 }
 
 impl HostChange<'_, '_> {
-    /// The answer to a probe by which the module asks the run itself. The journal keeps it, since an edit changes the job.
-    pub async fn answer(&self, probe: &CommandLine) -> Option<Value> {
-        let answer = match probe.as_str() {
-            _ if self.run.plan.program.origin(self.context.span) != Origin::FILES => return None,
-            "quorate-change" => self.name_change(),
-            "quorate-ending" => self
-                .pending()
-                .map_or(ENDED_ELSEWHERE.to_owned(), |change| change.ending()),
-            _ => return None,
+    /// `path` is as the host has resolved it. The journal keeps the name, since an edit of the runbook changes the job.
+    pub(super) async fn name_change(&self, there: &ExecutionContext, path: Option<&str>) -> ChangeName {
+        let name = ChangeName {
+            job: self.run.fingerprint.get_or_init(|| name_job(self.run)).clone(),
+            run: self.run_id().unwrap_or("-").to_owned(),
+            is_first: path.is_none_or(|path| !self.has_changed_path(path)),
         };
-        let mut outcome = Outcome::of(0, answer, String::new());
-        if let Some(journal) = self.run.resume.journal() {
-            let request = Request {
-                path: self.context.path.clone(),
-                is_kept: self.context.is_kept,
-                ..Request::plain(
-                    Some(self.node.clone()),
-                    probe.clone(),
-                    Duration::ZERO,
-                    Purpose::Probe,
-                )
-            };
-            let known = journal
-                .remember(&request, ready(outcome.clone()).boxed_local())
-                .await;
-            outcome = known.unwrap_or(outcome);
+        let Some(journal) = self.run.resume.journal() else {
+            return name;
+        };
+        let command = CommandLine::from_quoted(NAMING);
+        let request = Request {
+            path: there.path.clone(),
+            is_kept: there.is_kept,
+            ..Request::plain(Some(self.node.clone()), command, Duration::ZERO, Purpose::Probe)
+        };
+        let text = serde_json::to_string(&name).unwrap_or_default();
+        let answer = ready(Outcome::of(0, text, String::new()));
+        let known = journal.remember(&request, answer.boxed_local()).await;
+        let known = known
+            .ok()
+            .and_then(|outcome| serde_json::from_str(&outcome.output).ok());
+        known.unwrap_or(name)
+    }
+
+    /// How the change has ended whose finish this is.
+    pub(super) fn ending(&self) -> Ending {
+        match self.pending() {
+            Some(change) => change.ending(),
+            // `put-back` ends a change that another run has made: exactly that one, whatever its job.
+            None => Ending {
+                is_committed: true,
+                scope: EndingScope::All,
+                name: nameless(),
+            },
         }
-        Some(Value::text(outcome.output))
     }
 
     /// A dry run has none, only words in its place.
@@ -69,31 +87,26 @@ impl HostChange<'_, '_> {
         Some(author.run.as_str()).filter(|run| !run.contains(' '))
     }
 
-    fn name_change(&self) -> String {
-        let run = self.run_id().unwrap_or("-");
-        let turn = if self.has_changed_target() {
-            "again"
-        } else {
-            "first"
-        };
-        format!(
-            "{} {run} {turn}",
-            self.run.fingerprint.get_or_init(|| fingerprint_job(self.run))
-        )
-    }
-
-    /// Whether an earlier step has changed the target of this `copy`, and answers for what other runs have left.
-    fn has_changed_target(&self) -> bool {
-        let target = self.context.text_of(RESOLVED);
+    /// Whether an earlier step has changed the path, and answers for what other runs have left.
+    fn has_changed_path(&self, path: &str) -> bool {
         let state = self.run.state.borrow();
         let logs = self.context.bodies.iter();
         let mut changes = logs
             .filter_map(|body| state.changes.get(body))
             .flat_map(|log| &log.pending);
         changes.any(|change| {
-            let resolved = change.file.as_ref().map(|file| &file.resolved);
-            change.node == *self.node && !change.is_restored && resolved == target.as_ref()
+            let is_there = change.file.as_ref().is_some_and(|file| file.resolved == path);
+            change.node == *self.node && !change.is_restored && is_there
         })
+    }
+
+    /// Notes the change that a request begins, once.
+    pub fn note_pending(&self, request: &PathRequest) {
+        if self.pending().is_none() {
+            self.log()
+                .pending
+                .extend(PendingChange::of(self.context, request));
+        }
     }
 
     /// The change whose `undo` this is.
@@ -108,22 +121,20 @@ impl HostChange<'_, '_> {
         self.pending()?.file?.restore_by_hand()
     }
 
-    /// A `copy` prints where its backup is.
-    pub fn note_backup(&self, output: &str) {
+    /// A change prints where its backup is.
+    pub(super) fn note_kept(&self, output: &str) {
         let mut log = self.log();
-        let last = log
-            .pending
-            .last_mut()
-            .filter(|change| change.is_first_step(self.context));
-        if let Some(file) = last.and_then(|change| change.file.as_mut()) {
-            file.backup = Some(output.to_owned());
+        let own = log.pending.iter_mut().rfind(|change| change.is_at(self.context));
+        if let Some(file) = own.and_then(|change| change.file.as_mut()) {
+            file.kept = Kept::read(output);
         }
     }
 
-    /// A dry run cannot render this template, so it assumes a change. `inner` has the arguments.
-    pub fn note_unrendered(&self, inner: &ExecutionContext) {
-        let target = Value::text(inner.text_of("target").unwrap_or_default());
-        let change = PendingChange::of(&inner.with(RESOLVED, target).further(RESOLVED));
+    /// For a dry run that cannot look at the path. `inner` has the verb's arguments.
+    pub fn assume_change(&self, inner: &ExecutionContext) {
+        let target = inner.text_of("target").unwrap_or_default();
+        let file = ChangedFile::at(&target, &inner.text_of("file").unwrap_or_default());
+        let change = PendingChange::new(&inner.further("assumed"), Some(file), &nameless());
         self.log().pending.extend(change);
     }
 

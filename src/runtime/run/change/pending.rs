@@ -6,17 +6,10 @@ use std::path::{Component, Path, PathBuf};
 use std::rc::Rc;
 
 use crate::inventory::NodeName;
+use crate::library::{ChangeName, Ending, EndingScope, Kept, PathChange, PathRequest, Wanted};
 use crate::run::execution_context::ExecutionContext;
 use crate::transport::{StepPath, read_names};
-use crate::value::{Value, quote};
-
-/// The variable of `copy` that holds its target, as the host has resolved it.
-pub(super) const RESOLVED: &str = "_path";
-/// How its step names the backup, and the answer for a new file.
-const BACKUP: &str = "backup: ";
-const NO_BACKUP: &str = "none";
-/// The other verbs print the words of a command instead, with the escapes of a record.
-const RESTORE: &str = "restore: ";
+use crate::value::quote;
 
 #[derive(Debug, Clone)]
 pub(super) struct PendingChange {
@@ -31,8 +24,7 @@ pub(super) struct PendingChange {
     pub effect: Effect,
     /// Whether it is the work of an `undo`, and so no part of the change that has failed.
     pub is_of_undo: bool,
-    /// The turn and the job, as the module has learnt them.
-    name: String,
+    name: ChangeName,
 }
 
 #[derive(Debug, Clone)]
@@ -44,7 +36,7 @@ pub(super) struct ChangedFile {
     entries: Option<Rc<[PathBuf]>>,
     is_folder: bool,
     /// What the step has printed about its backup.
-    pub backup: Option<String>,
+    pub kept: Option<Kept>,
 }
 
 /// What has followed the last write of a file.
@@ -58,19 +50,36 @@ pub(super) enum Effect {
 }
 
 impl PendingChange {
-    /// For a step of the module `files`.
-    pub fn of(context: &ExecutionContext) -> Option<PendingChange> {
+    /// `None` unless the request begins a change.
+    pub fn of(context: &ExecutionContext, request: &PathRequest) -> Option<PendingChange> {
+        match request {
+            PathRequest::Put(change) => Some(PendingChange {
+                has_earlier: change.found.pending > 0,
+                ..PendingChange::new(context, Some(ChangedFile::of(change)), &change.name)?
+            }),
+            PathRequest::TakeBack(rollback) => {
+                let paths = ChangedFile::at(&rollback.subject(), "");
+                PendingChange::new(context, Some(paths), &rollback.name)
+            }
+            PathRequest::NotePackages { name, .. } => PendingChange::new(context, None, name),
+            _ => None,
+        }
+    }
+
+    pub fn new(
+        context: &ExecutionContext,
+        file: Option<ChangedFile>,
+        name: &ChangeName,
+    ) -> Option<PendingChange> {
         Some(PendingChange {
             place: context.path.parent(),
             node: context.node()?.clone(),
-            file: ChangedFile::of(context),
-            has_earlier: cell(context, "_there", "pending").is_some_and(|count| count != "0"),
+            file,
+            has_earlier: false,
             is_restored: false,
             effect: Effect::None,
             is_of_undo: context.undo.is_some(),
-            name: ["turn", "job"]
-                .map(|column| cell(context, "_change", column).unwrap_or_default())
-                .join(" "),
+            name: name.clone(),
         })
     }
 
@@ -88,41 +97,53 @@ impl PendingChange {
         !self.is_restored || (self.has_earlier && self.effect == Effect::None)
     }
 
-    /// Whose notes may go, in the words of the module.
-    pub fn ending(&self) -> String {
-        let ending = match (self.is_restored, self.effect) {
-            (false, Effect::Reread) => "committed all",
-            (false, _) => "committed job",
-            (true, Effect::Reread) => "restored all",
-            (true, Effect::Undo) => "restored job",
-            (true, Effect::None) => "restored own",
+    pub fn ending(&self) -> Ending {
+        let scope = match self.effect {
+            Effect::Reread => EndingScope::All,
+            Effect::None if self.is_restored => EndingScope::Own,
+            Effect::None | Effect::Undo => EndingScope::Job,
         };
-        format!("{ending} {}", self.name)
+        Ending {
+            is_committed: !self.is_restored,
+            scope,
+            name: self.name.clone(),
+        }
     }
 }
 
 impl ChangedFile {
-    fn of(context: &ExecutionContext) -> Option<ChangedFile> {
-        let resolved = context.text_of(RESOLVED)?;
-        let source = context.text_of("file").unwrap_or_default();
-        let mut target = context.text_of("target").unwrap_or_else(|| resolved.clone());
+    /// By what the runbook writes. `source` is empty without a local file.
+    pub fn at(target: &str, source: &str) -> ChangedFile {
         let name = source.rsplit('/').next().unwrap_or_default();
+        let mut path = PathBuf::from(target);
         if (target.ends_with('/') || target == "~") && !["", ".", ".."].contains(&name) {
-            target = format!("{target}/{name}");
+            path.push(name);
         }
-        let names = cell(context, "_there", "names").and_then(|names| read_names(&names));
+        ChangedFile {
+            resolved: target.to_owned(),
+            target: plain(&path),
+            entries: None,
+            is_folder: false,
+            kept: None,
+        }
+    }
+
+    fn of(change: &PathChange) -> ChangedFile {
+        let source = match &change.wanted {
+            Wanted::Copy { file, .. } => file,
+            _ => "",
+        };
+        let names = read_names(&change.found.names).filter(|_| change.wanted.is_tree());
         let entries = names.map(|names| {
             let paths = names.iter().map(|name| plain(Path::new(OsStr::from_bytes(name))));
             paths.collect()
         });
-        Some(ChangedFile {
-            resolved,
-            target: plain(Path::new(&target)),
+        ChangedFile {
+            resolved: change.found.path.clone(),
             entries,
-            is_folder: cell(context, "_own", "kind").as_deref() == Some("folder")
-                || context.text_of("kind").as_deref() == Some("removal"),
-            backup: None,
-        })
+            is_folder: change.wanted.is_tree() || change.wanted == Wanted::Removal,
+            ..ChangedFile::at(&change.target, source)
+        }
     }
 
     /// `is_whole`: an earlier run may have changed any entry.
@@ -138,39 +159,22 @@ impl ChangedFile {
 
     /// `None` if the step has not said where its backup is.
     pub fn restore_by_hand(&self) -> Option<String> {
-        if let Some(words) = self.backup.as_ref()?.strip_prefix(RESTORE) {
-            let decode = |word: &str| word.replace("%20", " ").replace("%0A", "\n").replace("%25", "%");
-            let words: Vec<String> = words
-                .split(' ')
-                .map(|word| quote(&decode(word)).into_owned())
-                .collect();
-            return Some(words.join(" "));
-        }
-        let kept = self.backup.as_ref()?.strip_prefix(BACKUP)?.strip_suffix('\n')?;
         let target = quote(&self.resolved);
-        Some(match kept {
-            NO_BACKUP => format!("rm {target}"),
-            _ if self.is_folder => {
+        Some(match self.kept.as_ref()? {
+            Kept::RestoredBy(words) => {
+                let words: Vec<_> = words.iter().map(|word| quote(word)).collect();
+                words.join(" ")
+            }
+            Kept::Nothing => format!("rm {target}"),
+            Kept::At(kept) if self.is_folder => {
                 let kept = quote(kept);
                 format!(
                     "above=$(cd {target}/.. && pwd) && cd {kept}/made && find . ! -type d -exec rm -r \"$above/{{}}\" \\; && \
                      cd ../old && find . ! -type d -exec mv -f -T {{}} \"$above/{{}}\" \\;"
                 )
             }
-            _ => format!("mv -f {} {target}", quote(kept)),
+            Kept::At(kept) => format!("mv -f {} {target}", quote(kept)),
         })
-    }
-}
-
-/// Whether this is the step after which the host forgets a change.
-pub(super) fn is_forgetting(context: &ExecutionContext) -> bool {
-    context.frame.scope.get("_ending").is_some()
-}
-
-fn cell(context: &ExecutionContext, name: &str, column: &str) -> Option<String> {
-    match context.frame.scope.get(name)? {
-        Value::Row(row) => row.get(column).map(Value::to_string),
-        _ => None,
     }
 }
 

@@ -1,13 +1,11 @@
-//! What a host's record of a run needs besides its paths, for `quorate roll-back`. The module `files` writes those, and
+//! What a host's record of a run needs besides its paths, for `quorate roll-back`. The programs for paths write those, and
 //! `stdlib/files/record.awk` describes the lines.
 //!
 //! A line is sent before its step, so that a run which dies there has left it.
 
 use super::HostChange;
-use super::pending::is_forgetting;
 use super::recorded_host::RecordedHost;
 use super::rollback::work_in;
-use crate::check::Origin;
 use crate::library::RECORD_PROGRAM;
 use crate::plan::{Step, StepKind};
 use crate::run::act::{Act, PROBE_LIMIT};
@@ -23,18 +21,13 @@ impl HostChange<'_, '_> {
         if run.plan.inventory.is_simulated || run.is_simulation() || context.undo.is_some() {
             return;
         }
-        let lines = if run.plan.program.origin(context.span) != Origin::FILES {
-            self.order_lines(act)
-        } else if is_forgetting(context) {
-            let is_committed = self
-                .pending()
-                .is_some_and(|change| change.file.is_some() && !change.is_restored);
-            self.with_record(|record| record.has_commit |= is_committed);
-            return;
-        } else if self.pending().is_some_and(|change| change.file.is_some()) {
-            self.path_lines(act)
-        } else {
-            return;
+        let lines = match act.path_request.as_deref() {
+            None => self.order_lines(act),
+            Some(_) if self.pending().is_none_or(|change| change.file.is_none()) => return,
+            Some(request) => match request.ending() {
+                Some(ending) => return self.with_record(|record| record.has_commit |= ending.is_committed),
+                None => self.path_lines(act),
+            },
         };
         if lines.is_empty() || run.is_history(context) {
             return;

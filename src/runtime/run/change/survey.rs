@@ -5,7 +5,6 @@ use std::path::Path;
 use futures_util::{StreamExt, stream};
 
 use super::admit::certain_steps;
-use crate::check::Origin;
 use crate::check::conventions::Hook;
 use crate::diagnostic::Spanned;
 use crate::evaluate::ExecutionTarget;
@@ -85,11 +84,6 @@ impl<'s> Survey<'s, '_> {
         steps.flat_map(certain_steps).collect()
     }
 
-    fn is_copy(&self, step: &Step) -> bool {
-        matches!(&step.kind, StepKind::Verb { verb, .. } if self.run.plan.program.origin(verb.span) == Origin::FILES)
-            && step.acts()
-    }
-
     /// An earlier step of the block may switch the host on, or wait for it.
     fn needs_host(&self, step: &Step) -> bool {
         let is_elsewhere = |it: &Step| {
@@ -107,7 +101,7 @@ impl<'s> Survey<'s, '_> {
             step.kind,
             StepKind::Command(_) | StepKind::Service(_) | StepKind::Reboot(_)
         );
-        (is_there || self.is_copy(step)) && !earlier.any(is_elsewhere)
+        (is_there || step.is_path_verb()) && !earlier.any(is_elsewhere)
     }
 
     fn scope(&self, node: &NodeName) -> Scope {
@@ -172,12 +166,9 @@ impl<'s> Survey<'s, '_> {
         };
         let makes_files = |step: &Step| match &step.kind {
             StepKind::Command(call) => call.has_local_file(),
-            kind => {
-                matches!(kind, StepKind::Locally(_))
-                    && self.run.plan.program.origin(step.span) != Origin::FILES
-            }
+            kind => matches!(kind, StepKind::Locally(_)),
         };
-        let others = self.on.body.iter().filter(|it| !self.is_copy(it));
+        let others = self.on.body.iter().filter(|it| !it.is_path_verb());
         let has_files = !self.run.plan.inventory.is_simulated
             && !self.run.has_held_back()
             && !others
@@ -192,7 +183,7 @@ impl<'s> Survey<'s, '_> {
                     find_all::<Variable>(arguments),
                     arguments
                         .of_parameter("file", 0)
-                        .filter(|_| has_files && self.is_copy(step)),
+                        .filter(|_| has_files && step.is_path_verb()),
                 ),
                 _ => continue,
             };

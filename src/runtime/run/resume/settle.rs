@@ -4,6 +4,7 @@ use crate::diagnostic::Spanned;
 use crate::inventory::NodeName;
 use crate::plan::{REBOOT_EVERY, ServiceTarget, describe_test};
 use crate::run::act::{Act, CompletionCheck};
+use crate::run::change::HostChange;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
 use crate::run::executor::Executor;
 use crate::run::progress::Progress;
@@ -58,6 +59,13 @@ impl Settler<'_, '_> {
                 let look = async || self.ask_guard(&there, test).await;
                 self.settle_by_looking(&there, end, look).await
             }
+            CompletionCheck::Path(check) => match HostChange::of(self.run, &there) {
+                Some(change) => {
+                    let look = async || change.ask_whether_done(check).await;
+                    self.settle_by_looking(&there, end, look).await
+                }
+                None => (None, String::new()),
+            },
             CompletionCheck::Needless => (Some(false), "it is safe to repeat".to_owned()),
             CompletionCheck::NewBoot(before) => self.settle_by_boot(&there, before, end).await,
             CompletionCheck::Repetition(_) | CompletionCheck::Nobody => (None, String::new()),

@@ -9,9 +9,9 @@ use futures_util::stream::{FuturesUnordered, StreamExt};
 use super::canary::Canaries;
 use super::node_order::NodeOrder;
 use super::unchanged::find_unchanged;
-use crate::check::Origin;
 use crate::check::conventions::Hook;
-use crate::evaluate::{Ask, Reply, gather};
+use crate::diagnostic::Span;
+use crate::evaluate::{Ask, AskKind, Reply, gather};
 use crate::inventory::{NodeName, NodeSet};
 use crate::journal::{
     CaughtBy, EventKind, FanOut, GOES_FIRST, RunFailure, RunFailureKind, StepPlace, StepResult,
@@ -215,7 +215,7 @@ impl Executor<'_> {
 
     async fn on_options(&self, inner: &mut ExecutionContext, on: &OnStep) -> Result<Options, Interrupt> {
         let mut options = Options {
-            tries_all: on.tries_all_if(|verb| self.plan.program.origin(verb.span) == Origin::FILES),
+            tries_all: on.tries_all(&self.plan.program),
             ..Options::default()
         };
         for option in &on.options {
@@ -295,6 +295,7 @@ impl Executor<'_> {
             command,
             limit: crate::run::act::PROBE_LIMIT,
             input: None,
+            kind: AskKind::Probe,
         };
         match self.ask(context, &ask).await {
             Reply::Ran { .. } => None,
@@ -612,9 +613,15 @@ impl Executor<'_> {
             // A host that a copy cannot reach says nothing about the file, but one that fails its check does.
             tally.is_stopped |= options.tolerating == 0
                 && on.body.iter().any(Step::acts)
-                && matches!(&result, StepResult::RunFailure(it) if it.kind != RunFailureKind::Unreachable && self.plan.program.origin(it.at) != Origin::FILES);
+                && matches!(&result, StepResult::RunFailure(it) if it.kind != RunFailureKind::Unreachable && !self.is_of_transfer(on, it.at));
             tally.add(node, result, outcome);
         }
+    }
+
+    /// Whether a failure at this place is that of a step for a path, or of a `fetch`.
+    fn is_of_transfer(&self, on: &OnStep, at: Span) -> bool {
+        let mut steps = steps_within(&on.body);
+        steps.any(|step| step.is_path_step() && step.span == at) || self.plan.program.is_in_fetch(at)
     }
 
     /// Waits for work on nodes, and meanwhile reports that time passes.

@@ -7,7 +7,6 @@ use std::rc::Rc;
 
 use futures_util::stream::{self, StreamExt};
 
-use crate::check::Origin;
 use crate::check::conventions::Hook;
 use crate::evaluate::ExecutionTarget;
 use crate::inventory::{NodeName, NodeSet};
@@ -64,7 +63,8 @@ pub(super) async fn find_unchanged(
 /// Whether nothing in a block happens unless a file differs.
 fn only_copies(plan: &Plan, context: &ExecutionContext, on: &OnStep) -> bool {
     let program = &plan.program;
-    let is_copy = |step: &Step| matches!(&step.kind, StepKind::Verb { verb, .. } if program.sets_changed(verb) && program.origin(verb.span) == Origin::FILES);
+    let is_copy =
+        |step: &Step| matches!(&step.kind, StepKind::Verb { verb, .. } if program.changes_path(verb));
     let is_idle = |step: &Step| match &step.kind {
         StepKind::Verb { verb, .. } => verb.hook == Some(Hook::ChangingBlock),
         StepKind::If(condition, _, otherwise) => {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::Watch;
 use super::judge::{Concern, Fault, Verdict, judge};
-use crate::evaluate::{Ask, Reply, error_summary};
+use crate::evaluate::{Ask, AskKind, Reply, error_summary};
 use crate::journal::{EventKind, RunFailure, StepResult};
 use crate::library::HostState;
 use crate::run::execution_context::{ExecutionContext, Interrupt};
@@ -111,6 +111,7 @@ impl Watch<'_> {
             command: with_user(command, as_root),
             limit: READ_LIMIT,
             input: None,
+            kind: AskKind::Probe,
         };
         self.run.probe(there, &ask).await
     }

@@ -25,6 +25,7 @@ use processes::Process;
 pub use restarted::{Health, RestartedUnit};
 use sockets::Socket;
 
+use super::without_comments;
 use crate::value::{CommandLine, quote};
 
 /// Defines the shell functions that show units.
@@ -51,12 +52,6 @@ pub static AUTOMATIC_UPDATES_PROGRAM: LazyLock<String> =
 
 /// The first line of the command that reads a host. A resume recognises the readings of every release by it.
 pub const READS_HOST: &str = ": read the state of the host\n";
-
-fn without_comments(program: &str) -> String {
-    let lines = program.lines().map(str::trim);
-    let code = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
-    code.flat_map(|line| [line, "\n"]).collect()
-}
 
 /// The daemons of an operating system. Nobody expects a module for them.
 const USUAL_DAEMONS: &str = "systemd- dbus ssh cron atd rsyslog syslog chrony ntp polkit NetworkManager ModemManager \
