@@ -20,20 +20,10 @@ use crate::transport::{Outcome, Purpose, Request, Transport};
 use crate::value::{CommandLine, Secret, quote};
 
 /// Reads how a file's name begins, its lines, and a dot. Input that is cut replaces nothing.
-const WRITE: &str = r#"cd /var/tmp && user=$(id -u) || exit
-while IFS= read -r files; do
-new=$(mktemp .quorate-out.XXXXXX) || exit
-while IFS= read -r line && [ "$line" != . ]; do printf "%s\n" "$line" || break; done >"$new"
-[ "$line" = . ] && chmod 644 "$new" && mv -f "$new" "$files$user" || { rm -f "$new"; exit 1; }
-done"#;
+const WRITE: &str = include_str!("shell/write_absences.sh");
 
 /// Reads names, or their beginnings up to an `@`, and removes these files, except those with the line `$1`.
-const REMOVE: &str = r#"cd /var/tmp || exit
-kept=$1
-while IFS= read -r files; do
-case $files in *@) set -- "$files"* ;; *) set -- "$files" ;; esac
-for record; do [ -f "$record" ] && grep -qsx "$kept" "$record" || rm -f -- "$record" || exit; done
-done"#;
+const REMOVE: &str = include_str!("shell/remove_absences.sh");
 
 /// The name of the line that a record has for each run that its host has missed.
 const MISSED: &str = "missed";

@@ -20,17 +20,11 @@ pub const DONE: &str = "done";
 pub const FORGOTTEN: &str = "forgotten";
 
 /// Prints the notices, the newest first by the clock of the node. A name has no blank, and each line gets the mark `$2`.
-const READ: &str = r#"cd /var/tmp || exit; mark=$2; set -- "$1"*; [ -e "$1" ] || exit 0
-ls -dt -- "$@" | head -n 200 | while read -r file; do
-[ -f "$file" ] && [ ! -h "$file" ] || continue
-printf "%sfile: %s\n" "$mark" "$file"
-while IFS= read -r line; do printf "%s%s\n" "$mark" "$line"; done <"$file"
-done"#;
+const READ: &str = include_str!("shell/read_notices.sh");
 
 /// Writes `$2` as the notice `$1`, and removes the other files. Users cannot replace each other's files in `/var/tmp`,
 /// so each has a name of its own. `set -C` refuses a link that somebody has put there.
-const WRITE: &str = r#"cd /var/tmp || exit; umask 022; set -C; file=$1.$(id -u) text=$2; shift 2
-rm -f -- "$file" "$@" 2>/dev/null; [ -z "$text" ] || printf "%s\n" "$text" >"$file""#;
+const WRITE: &str = include_str!("shell/write_notice.sh");
 
 /// One run, as others see it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]

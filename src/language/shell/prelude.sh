@@ -28,6 +28,7 @@ command_not_found_handle() {
 cd() {
   builtin cd "$@" && return 0;
   if _qo && ! _qh cd; then _qs 126 "cd failed; to test for a folder, write test -d"; fi;
+  # shellcheck disable=SC2209 # it is the name, not a call
   _qc=cd;
   return 1;
 };
@@ -41,6 +42,7 @@ _qe() {
   n=${c%%[ =]*};
   shift 2;
   # A pipe has the status of the first part that has failed.
+  # shellcheck disable=SC1007 # they are emptied
   for p in "${@:1:$#-1}"; do [[ $p = 0 ]] || { s=$p c= n=; break; }; done;
   if [[ $s = 1 && $c ]]; then
     [[ $_qA = *" $n "* || ( $BASH_SUBSHELL != 0 && $_qA = *" ($n "* ) || $c = "(("* ]] && return 0;

@@ -213,19 +213,3 @@ fn units_are_judged_by_their_whole_names() {
         assert_eq!(action, "restart", "{unit}");
     }
 }
-
-#[test]
-fn the_shell_files_of_modules_are_clean() {
-    let folder = crate::support::root().join("stdlib");
-    let mut files = crate::support::files_below(&folder);
-    files.retain(|it| it.extension().is_some_and(|ending| ending == "sh"));
-    let output = Command::new("shellcheck")
-        .current_dir(folder)
-        .args(files)
-        .finish();
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stdout)
-    );
-}

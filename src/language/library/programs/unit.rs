@@ -7,11 +7,8 @@ use crate::lazy_regex::LazyRegex;
 use crate::value::{CommandKind, CommandLine, quote};
 
 /// The shell functions that stand before each command of a service on a real host.
-pub static UNIT_PROGRAM: LazyLock<String> = LazyLock::new(|| {
-    let lines = include_str!("shell/unit.sh").lines().map(str::trim);
-    let code = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
-    code.flat_map(|line| [line, "\n"]).collect()
-});
+pub static UNIT_PROGRAM: LazyLock<String> =
+    LazyLock::new(|| super::without_comments(include_str!("shell/unit.sh")));
 
 /// The answer of a service's `status`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -15,6 +15,7 @@ fi
 
 # The jobs of a boot have ended by the time it has finished. What ended later was stopped.
 set -f
+# shellcheck disable=SC2046 # the name of a unit has no blank
 set -- $(systemctl list-units --all --type=service --plain --no-legend --full 2>/dev/null | awk '$2 == "loaded" && $3 == "inactive" { print $1 }')
 [ $# != 0 ] && booted=$(systemctl show -p FinishTimestampMonotonic) || exit 0
 { systemctl show -p Id,Type,UnitFileState,TriggeredBy,InactiveEnterTimestampMonotonic -- "$@"; echo; } | awk -F = -v booted="${booted#*=}" '

@@ -1,6 +1,8 @@
 # Defines `flaws`, which prints what is wrong on a host although everything still runs, as `flaw NAME TEXT`. It also prints
 # `written PATH:UID` for what services have lately written; a later reading gets those as arguments. It needs root.
 # A glance tries only the tests that are $due, and the units that it has seen $restarted.
+# shellcheck disable=SC2030,SC2031 # a loop in a pipeline uses its variables only for itself
+
 is_due() { case $due in *" all "* | *" $1 "*) ;; *) return 1 ;; esac; }
 
 flaws() {
@@ -114,7 +116,7 @@ stale_units() {
     done
     [ $# != 0 ] || return 0
     # One question is enough for most hosts.
-    case $(systemctl show -p NeedDaemonReload -- "$@" 2>/dev/null || echo =yes) in *=yes*) ;; *) return 0 ;; esac
+    case $(systemctl show -p NeedDaemonReload -- "$@" 2>/dev/null || echo "=yes") in *=yes*) ;; *) return 0 ;; esac
     for unit; do
         start=/run/systemd/units/invocation:$unit
         state=$(systemctl show -p NeedDaemonReload -- "$unit") || return

@@ -5,6 +5,7 @@ gather_mounts() {
     ! command -v cibadmin >/dev/null || { echo "= resources" && cibadmin --query --scope resources 2>/dev/null; }
     echo "= mounts"
 }
+# shellcheck disable=SC2016 # it is a part of an awk program
 of_mounts='
     function note_maker(path, by) { gsub(/ /, "\\040", path); if (path != "/") sub(/\/+$/, "", path); maker[path] = by }
     BEGIN { while ((getline <"/etc/fstab") > 0) if ($1 !~ /^#/) note_maker($2, "config") }

@@ -11,6 +11,7 @@ gather_network() {
     # A kernel may lack IPv6 or rules.
     for family in -4 -6; do echo "= rule $family" && ip $family rule 2>/dev/null || :; done
 }
+# shellcheck disable=SC2016 # it is a part of an awk program
 of_network='
     function after(word,    at) { for (at = 2; at < NF; at++) if ($at == word) return $(at + 1) }
     part ~ /^(link|address|rule)/ && NF { $0 = (part == "address" && $1 !~ /^[0-9]+:$/ ? "route" : part) " " $0 }

@@ -8,6 +8,7 @@ gather_programs() {
     # That of BusyBox knows neither these options nor -V.
     ps -eww -o pid= -o ppid= -o etimes= -o tty= -o ruid= -o args= 2>/dev/null || ! ps -V >/dev/null 2>&1
 }
+# shellcheck disable=SC2016 # it is a part of an awk program
 of_programs='
     function base(word) { sub(/.*\//, "", word); sub(/:$/, "", word); return word }
     function is_root(id) { return id == 1 || name[id] ~ /^systemd$/ }

@@ -8,6 +8,7 @@ gather_sockets() {
         [ ! -e /proc/net/$table ] || { echo "= ${table%6}" && cat /proc/net/$table; } || return
     done
 }
+# shellcheck disable=SC2016 # it is a part of an awk program
 of_sockets='
     BEGIN {
         if ((getline <"/proc/sys/net/ipv4/ip_local_port_range") > 0) { lowest = $1; highest = $2; print "ephemeral", $1, $2 }

@@ -16,6 +16,7 @@ gather_stamps() {
     ! command -v nft >/dev/null || nft -s list ruleset 2>/dev/null | cksum
     ! command -v iptables-save >/dev/null || iptables-save 2>/dev/null | sed '/^#/d; s/ \[[0-9:]*\]$//' | cksum
 }
+# shellcheck disable=SC2016 # it is a part of an awk program
 of_stamps='
     BEGIN {
         for (at = split(ENVIRON["earlier"], words); at; at--) {

@@ -1,6 +1,7 @@
 # Wraps `service` and `systemctl` in the command of a service, because their exit status leaves out too much:
 # `status` exits with 3 for a unit that is starting, and a pattern that matches nothing is a success.
 # $with_root is set where sudoers allow only single commands, and $with_peers for a start that must not block.
+# shellcheck disable=SC2030,SC2031 # each wrapper sets its variables for the functions that it calls
 if [ -d /run/systemd/system ]; then
     has_service=$(command -v service)
     service() (
