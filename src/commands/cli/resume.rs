@@ -17,6 +17,7 @@ use crate::driver::{
 };
 use crate::inventory::{Inventory, NodeSet};
 use crate::journal::{Account, RunState};
+use crate::library::PATH_FINISH;
 use crate::plan::{PathStep, Plan, Step, StepKind};
 use crate::project::{limit_of_remaining, read_limit, read_without};
 use crate::report::neutralise_text;
@@ -488,7 +489,9 @@ fn list_done_steps(interrupted: &Interrupted, to_repeat: &[StepPath]) {
         !to_repeat.iter().any(|it| path.is_in(it)) && !open.iter().any(|it| it.path == *path)
     };
     for (path, node) in past.changes().filter(|(path, _)| is_done(path)) {
-        steps.entry(node).or_default().extend(path.parts().next_back());
+        if path.parts().next_back() != Some(PATH_FINISH) {
+            steps.entry(node).or_default().push(path.statement());
+        }
     }
     let mut hosts: BTreeMap<String, NodeSet> = BTreeMap::new();
     for (node, steps) in steps {
@@ -506,10 +509,7 @@ fn list_done_steps(interrupted: &Interrupted, to_repeat: &[StepPath]) {
         ));
     }
     for act in &open {
-        let (node, step) = (
-            act.node.as_deref().unwrap_or("-"),
-            act.path.parts().next_back().unwrap_or_default(),
-        );
+        let (node, step) = (act.node.as_deref().unwrap_or("-"), act.path.statement());
         say(&format!(
             "  {node}: outcome unknown, will be checked (if the check is inconclusive, you will be asked): {}\n",
             neutralise_text(step)

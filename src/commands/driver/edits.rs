@@ -95,11 +95,12 @@ impl Interrupted {
                 .bodies()
                 .any(|body| self.past().has_ended_well(&body) && !lies_in(&body, removed))
             {
-                let step = path
-                    .parts()
-                    .take_while(|it| !it.starts_with("hooks of "))
-                    .last()
-                    .unwrap_or_default();
+                let before_hooks = path.parts().take_while(|it| !it.starts_with("hooks of "));
+                let step = if path.is_path_request() {
+                    path.statement()
+                } else {
+                    before_hooks.last().unwrap_or_default()
+                };
                 let hosts = found.entry(step.to_owned()).or_default();
                 node.into_iter()
                     .for_each(|node| hosts.insert(node.as_str().into()));

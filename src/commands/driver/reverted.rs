@@ -154,7 +154,8 @@ pub(super) fn is_own_command(plan: &Plan, step: &Step) -> bool {
 }
 
 fn describe_changes(step: &Step) -> String {
-    let changes =
-        steps_within(std::slice::from_ref(step)).filter(|it| it.acts() && it.kind.bodies().is_empty());
+    let is_change =
+        |it: &&Step| it.is_path_verb() || (it.acts() && it.kind.bodies().is_empty() && !it.is_path_step());
+    let changes = steps_within(std::slice::from_ref(step)).filter(is_change);
     Vec::from_iter(changes.map(|it| describe_step(&it.kind))).join("; ")
 }

@@ -89,10 +89,7 @@ fn find_turns(baseline: &Attempt) -> Turns<'_> {
     for point in changes(baseline).filter(|point| !HookSet::of_path(point.path.parts()).contains(Hook::Keep))
     {
         if let Some(host) = owner_of(point) {
-            turns
-                .entry(host)
-                .or_default()
-                .extend(point.path.parts().next_back());
+            turns.entry(host).or_default().extend([point.path.statement()]);
         }
     }
     turns

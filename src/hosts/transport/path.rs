@@ -113,8 +113,25 @@ impl StepPath {
 
     /// Whether its command is a `PathRequest`.
     pub fn is_path_request(&self) -> bool {
-        let last = self.parts().next_back().unwrap_or_default();
-        [PATH_LOOK, PATH_PUT, PATH_RESTORE, PATH_FINISH].contains(&last)
+        self.depth_in_path_verb() > 0
+    }
+
+    /// The words of its statement. For a `PathRequest`, those are the verb's.
+    pub fn statement(&self) -> &str {
+        self.parts()
+            .nth_back(self.depth_in_path_verb())
+            .unwrap_or_default()
+    }
+
+    /// As `plan/paths.rs` nests the steps.
+    fn depth_in_path_verb(&self) -> usize {
+        match self.parts().next_back() {
+            Some(PATH_LOOK) => 1,
+            Some(PATH_PUT) => 2,
+            Some(PATH_RESTORE) => 3,
+            Some(PATH_FINISH) => 4,
+            _ => 0,
+        }
     }
 
     /// Whether it is, or belongs to, an `undo` or `finally`.

@@ -113,13 +113,16 @@ impl Context<'_> {
         if self.measured.is_by_hand {
             return Ok(Value::unknown("a person knows it"));
         }
-        let path = frame.scope.get("path").map(Value::to_string);
+        let path = frame.scope.get("path");
+        if let Some(why) = path.and_then(Value::unsure) {
+            return Ok(Value::Unknown(why));
+        }
         let ask = Ask {
             node: frame.place.node().cloned(),
             command: CommandLine::from_quoted(""),
             limit: Duration::ZERO,
             input: None,
-            kind: AskKind::Changed(path.unwrap_or_default()),
+            kind: AskKind::Changed(path.map(Value::to_string).unwrap_or_default()),
         };
         match self.measured.reply(&ask).as_deref() {
             Some(Reply::Ran { status, .. }) => Ok(Value::Bool(*status == 0)),

@@ -5,7 +5,7 @@ use std::mem::discriminant;
 
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-use super::outline::{PathParts, identify_step};
+use super::outline::{PathParts, describe_step, identify_step};
 use super::step::{Plan, Step, StepId, StepKind, steps_within};
 use crate::evaluate::describe;
 use crate::inventory::NodeSet;
@@ -222,5 +222,10 @@ fn is_edit_of(old: &Step, new: &Step) -> bool {
 fn changes_in(step: &Step) -> HashSet<String> {
     let inner = steps_within(std::slice::from_ref(step));
     let changes = inner.filter(|it| it.acts() && it.kind.bodies().is_empty());
-    changes.map(|it| identify_step(&it.kind)).collect()
+    let name = |step: &Step| match step.kind {
+        // Its identity is the same for all verbs.
+        StepKind::Path(_) => describe_step(&step.kind),
+        _ => identify_step(&step.kind),
+    };
+    changes.map(name).collect()
 }

@@ -27,6 +27,12 @@ pub fn describe_step(kind: &StepKind) -> String {
             None => write_step(kind, Numbers::AsWritten),
         },
         StepKind::Path(step) => step.describe(),
+        StepKind::Try(body, _)
+            if let [finish] = &body[..]
+                && finish.is_path_step() =>
+        {
+            describe_step(&finish.kind)
+        }
         other => write_step(other, Numbers::AsWritten),
     }
 }

@@ -40,3 +40,10 @@ checks 0 "on n1 < $copy; if changed '/etc' or changed '/etc/app/conf' < run 'tou
 checks 0 "verb write() < $copy >; verb handle() < $handler >; on n1 < write; handle >"
 checks 0 "on n1 < for turn in [a b] < note \$turn; $handler; $copy > >"
 checks 0 "on n1 < finally < $handler >; $copy >"
+
+# A path that the inventory lacks is no reason to skip the reload.
+echo new >unknown-source
+echo "on n1 < copy 'unknown-source' to '$PWD/unknown-target'; if changed \$node.nowhere < run 'true' > >" >unknown.runbook
+printf '%s\n' '[variables.n2]' 'nowhere = "/etc"' >>cluster.toml
+ends 1 run unknown
+[ ! -e unknown-target ] || fail "the copy was committed"

@@ -16,7 +16,7 @@ use crate::run::cleanup::Cleanups;
 use crate::run::execution_context::{ExecutionContext, Interrupt, PathWork, StepOutcome};
 use crate::run::executor::Executor;
 use crate::transport::{Input, Purpose, read_names};
-use crate::value::{CommandLine, Privilege, Secret, Transfer, Value, quote};
+use crate::value::{CommandLine, Privilege, Secret, Transfer, Value};
 
 /// A rollback may move many files.
 const ROLLBACK_LIMIT: Duration = Duration::from_hours(1);
@@ -30,6 +30,11 @@ impl Executor<'_> {
         step: &PathStep,
         cleanups: &Cleanups,
     ) -> StepOutcome {
+        if context.frame.place == ExecutionTarget::Local {
+            let message = format!("`{}` works only on a node", context.path.statement());
+            let failure = context.fail(RunFailureKind::Failed, message);
+            return Err(failure.with_help("inside `locally`, change the path with `run`"));
+        }
         let work = context.path_work.clone();
         let change = HostChange {
             run: self,
@@ -190,11 +195,10 @@ impl HostChange<'_, '_> {
 
     /// A dry run cannot look without the arguments, so it assumes a change.
     fn hold_back(&self) {
-        let what = format!("change {}", quote(&self.argument("target")));
         self.run.record(EventKind::HeldBack {
             place: self.beside("run").place(),
-            what: format!("run \"{what}\""),
-            command: Some(what),
+            what: self.context.path.statement().to_owned(),
+            command: None,
         });
         self.assume_change(self.context);
     }
