@@ -44,6 +44,6 @@ checks 0 "on n1 < finally < $handler >; $copy >"
 # A path that the inventory lacks is no reason to skip the reload.
 echo new >unknown-source
 echo "on n1 < copy 'unknown-source' to '$PWD/unknown-target'; if changed \$node.nowhere < run 'true' > >" >unknown.runbook
-printf '%s\n' '[variables.n2]' 'nowhere = "/etc"' >>cluster.toml
+printf '%s\n' '[groups]' 'second = "n2"' '[variables.second]' 'nowhere = "/etc"' >>cluster.toml
 ends 1 run unknown
 [ ! -e unknown-target ] || fail "the copy was committed"

@@ -106,6 +106,8 @@ impl Row {
     fn is_possible(self) -> bool {
         match self.event.name {
             "edit" | "edit-overridden" => !self.change.edit.is_empty(),
+            // A block that removes the folder into which it copies cannot run twice.
+            "finished-later" => !self.change.steps.ends_with(r#"; remove "@/old""#),
             "later-run" => self.change.steps.contains(r#""@/conf""#),
             _ => true,
         }

@@ -211,8 +211,7 @@ impl HostChange<'_, '_> {
     }
 
     fn flag(&self, name: &str) -> bool {
-        let value = self.context.frame.scope.get(name);
-        value.is_some_and(|value| *value.plain() == Value::Bool(true))
+        self.argument(name) == "yes"
     }
 
     fn tell(&self, text: String) {
