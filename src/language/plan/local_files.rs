@@ -50,7 +50,7 @@ impl Plan {
             || (at_top > 0 && at_top == steps_within(&self.steps).filter(sets).count())
     }
 
-    fn sends_file(&self, step: &Step) -> bool {
+    pub fn sends_file(&self, step: &Step) -> bool {
         matches!(&step.kind, StepKind::Verb { verb, .. }
             if self.program.path_verb(verb).is_some_and(PathVerb::sends_file))
     }

@@ -183,7 +183,7 @@ impl<'s> Survey<'s, '_> {
                     find_all::<Variable>(arguments),
                     arguments
                         .of_parameter("file", 0)
-                        .filter(|_| has_files && step.is_path_verb()),
+                        .filter(|_| has_files && self.run.plan.sends_file(step)),
                 ),
                 _ => continue,
             };
