@@ -15,6 +15,14 @@ use crate::messages;
 use crate::plan::ServiceTarget;
 use crate::syntax::{CommandCall, ServiceAction};
 
+/// A service that counts as down after a command.
+struct Affected<'t> {
+    service: &'t ServiceTarget,
+    /// No guard was asked before it went down.
+    is_surprise: bool,
+    is_launched: bool,
+}
+
 impl Executor<'_> {
     pub(super) fn observed_services(
         &self,
@@ -142,22 +150,32 @@ impl Executor<'_> {
             if self.gate().tokens_of(one).contains(node)
                 && (has_ended || is_launched || guarded.iter().any(is_it))
             {
-                changed.push((one, is_surprise));
+                changed.push(Affected {
+                    service: one,
+                    is_surprise,
+                    is_launched,
+                });
             }
         }
         if has_canary && turn.is_some() && outcome.is_err() && !context.is_caught {
             effects.failed.borrow_mut().insert(statement, node.clone());
         }
         let value = outcome?;
-        for (one, is_surprise) in changed {
+        for affected in changed {
+            let service = affected.service;
             self.gate()
                 .await_return(
                     &context.further("after the command"),
-                    one,
+                    service,
                     call.may_disconnect,
-                    is_surprise,
+                    affected.is_surprise,
                 )
                 .await?;
+            // After the last host no guard would notice that the start has failed.
+            if affected.is_launched && self.gate().tokens_of(service).contains(node) {
+                self.services()
+                    .owe_start(service, node, (context, ServiceAction::Stop), false);
+            }
         }
         drop((turn, starting));
         Ok(value)

@@ -96,6 +96,8 @@ impl Row {
         }
         // A table's own `on-leave` verb comes with its `leave`.
         rows.retain(|row| row.table.is_none() || row.surrounding.0 != "on-leave");
+        // The crashes come after the start, so only a watch sees them in time.
+        rows.retain(|row| row.fault != "crash-loop" || row.table != Some(Table::Unwatched));
         rows
     }
 
