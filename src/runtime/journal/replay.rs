@@ -329,6 +329,11 @@ impl Replay {
         self.has_change_left(|it| it.is_in(path))
     }
 
+    /// Whether the walk has yet to get an answer that the journal has of a step.
+    pub fn has_answers_left(&self, path: &StepPath) -> bool {
+        self.left.borrow().iter().any(|row| row.path.is_in(path))
+    }
+
     pub fn has_change_left(&self, counts: impl Fn(&StepPath) -> bool) -> bool {
         let left = self.left.borrow();
         left.iter().any(|row| row.is_weighty() && counts(&row.path))

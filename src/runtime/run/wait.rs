@@ -160,7 +160,13 @@ impl Executor<'_> {
                 });
                 return Ok(Value::text(""));
             }
-            let look = window.look(&verdict, now, needed);
+            let mut look = window.look(&verdict, now, needed);
+            if matches!(look, Look::HoldsFor(_))
+                && !is_pause(&test.node)
+                && self.has_looked_again(context) == Some(false)
+            {
+                look = Look::Enough;
+            }
             if has_held && look == Look::NotYet {
                 self.flapping.borrow_mut().insert(what.clone());
             }
@@ -219,7 +225,8 @@ impl Executor<'_> {
                 }
                 None => None,
             };
-            let is_out_of_time = now >= end || (ends_at_bad_look && look == Look::NotYet);
+            let is_late = now >= end && self.has_looked_again(context) != Some(true);
+            let is_out_of_time = is_late || (ends_at_bad_look && look == Look::NotYet);
             if is_out_of_time || is_blind || broken.is_some() {
                 let in_vain = InVain {
                     comment: condition_comment(&self.plan.program, step),

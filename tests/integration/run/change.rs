@@ -123,10 +123,12 @@ impl Row {
         };
         let failing_step = format!(r#"run "{test}""#);
         let failing_guard = format!(r#"require (succeeds "{test}")"#);
+        // A busy machine may need that second for any command, so the limit spares the other host too.
+        let hanging_step = format!(r#"if $node is {} < run "shop hang" limit=1s >"#, self.stops_on());
         steps.extend(match self.fault {
             "step" => Some(failing_step.as_str()),
             "refusal" if self.effect != "restart" => Some(failing_guard.as_str()),
-            "time-limit" => Some(r#"run "shop hang" limit=1s"#),
+            "time-limit" => Some(hanging_step.as_str()),
             _ => None,
         });
         let verb = if self.place == "verb" {

@@ -10,7 +10,7 @@
 //! * `status NUMBER TEXT`, `silent TEXT` and `prints WORD TEXT` answer the commands that have the text. Others end with 0.
 //! * The other lines are the host's reading, as in `tests/data/host_differences.txt`. `$began` is the time of that change.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -200,6 +200,51 @@ fn note(trace: &RefCell<String>, at: Duration, line: &str) {
 enum Stop {
     KilledAfter(Duration),
     PausedAfterHost,
+    /// The same on a busy machine, with this seed for its delays.
+    PausedWhileBusy(u64),
+}
+
+impl Stop {
+    fn is_pause(self) -> bool {
+        !matches!(self, Stop::KilledAfter(_))
+    }
+}
+
+/// On a busy machine, time passes between any two readings of the clock.
+struct BusyClock<'t> {
+    clock: &'t dyn Clock,
+    delay: Cell<Duration>,
+    /// `None` on an idle machine.
+    random: Option<RefCell<fastrand::Rng>>,
+}
+
+impl<'t> BusyClock<'t> {
+    fn until(stop: Stop, clock: &'t dyn Clock) -> BusyClock<'t> {
+        let random = match stop {
+            Stop::PausedWhileBusy(seed) => Some(RefCell::new(fastrand::Rng::with_seed(seed))),
+            _ => None,
+        };
+        BusyClock {
+            clock,
+            delay: Cell::default(),
+            random,
+        }
+    }
+}
+
+#[async_trait::async_trait(?Send)]
+impl Clock for BusyClock<'_> {
+    fn now(&self) -> Duration {
+        if let Some(random) = &self.random {
+            let more = Duration::from_millis(random.borrow_mut().u64(..400));
+            self.delay.update(|delay| delay + more);
+        }
+        self.clock.now() + self.delay.get()
+    }
+
+    async fn sleep(&self, length: Duration) {
+        self.clock.sleep(length).await;
+    }
 }
 
 /// What a run and its resumes have done.
@@ -246,9 +291,10 @@ impl<'t> Case<'t> {
             simulated: true,
             ..Answers::default()
         };
+        let clock = BusyClock::until(stop, hosts.clock);
         let io = Io {
             transport: hosts,
-            clock: hosts.clock,
+            clock: &clock,
             person: &person,
         };
         let journal = RefCell::new(journal);
@@ -266,12 +312,12 @@ impl<'t> Case<'t> {
         let options = RunOptions::default();
         let environment = RunEnvironment::default();
         environment.pausing.replace(Pausing {
-            after_hosts: (stop == Stop::PausedAfterHost).then_some(1),
+            after_hosts: stop.is_pause().then_some(1),
             ..Pausing::default()
         });
         let limit = match stop {
             Stop::KilledAfter(time) => time,
-            Stop::PausedAfterHost => NEVER,
+            Stop::PausedAfterHost | Stop::PausedWhileBusy(_) => NEVER,
         };
         let running = run_journaled_in(&self.plan, io, (&options, &environment), keeping, &mut notes);
         let Either::Left((outcome, _)) = select(pin!(running), hosts.clock.sleep(limit)).await else {
@@ -310,9 +356,7 @@ fn tell(text: &str, stops: &[Stop]) -> Result<Story, String> {
     for (resumes, stop) in stops.into_iter().enumerate() {
         match cluster.block_on(case.run(&hosts, journal, stop)) {
             None => note(&trace, clock.now(), "killed and resumed"),
-            Some(RunOutcome::Ended(ending))
-                if ending.exit_code == PAUSED && stop == Stop::PausedAfterHost =>
-            {
+            Some(RunOutcome::Ended(ending)) if ending.exit_code == PAUSED && stop.is_pause() => {
                 note(&trace, clock.now(), "paused and resumed");
             }
             Some(RunOutcome::Ended(ending)) => {
@@ -384,6 +428,26 @@ fn a_run_that_pauses_between_hosts_ends_as_one_that_does_not() {
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert_eq!(most_resumes, 2);
+}
+
+#[test]
+fn a_run_on_a_busy_machine_keeps_its_path() {
+    let mut wrong = Vec::new();
+    for limit in ["4s", "1m"] {
+        let block = format!(r#"wait up to {limit} until (succeeds "check") holding 4s; run "deploy""#);
+        let text = format!(
+            "\n== inventory\nname = 'busy'\n[groups]\nweb = 'w[1-2]'\n== runbook\non web serially < {block} >\n== hosts\n-- *\n"
+        );
+        for seed in 0..40 {
+            let story = tell(&text, &[Stop::PausedWhileBusy(seed)]);
+            wrong.extend(
+                story
+                    .err()
+                    .map(|why| format!("{limit} with the seed {seed}: {why}")),
+            );
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 /// The second resume replays what the first has decided.

@@ -37,6 +37,14 @@ impl Executor<'_> {
         !replay.is_live() && (past.is_over(&turn) || replay.has_changes_left(&turn))
     }
 
+    /// For a wait that the run has ended well and moved past: whether it has looked again. The journal has the time of each
+    /// reply, but the run has read its clock a moment later. So the time alone may end a replayed wait at another look.
+    pub(in crate::run) fn has_looked_again(&self, context: &ExecutionContext) -> Option<bool> {
+        let (replay, past) = self.resume.replay().zip(self.resume.past())?;
+        let is_behind = past.aftermath.held.contains(&context.path) && self.is_history(context);
+        is_behind.then(|| replay.has_answers_left(&context.path))
+    }
+
     /// Whether the run has stopped in the middle of the current host's block, and has been resumed since. A replay gets the
     /// answer that the run got at the same place, however often it was resumed later.
     pub(in crate::run) fn was_interrupted(&self, context: &ExecutionContext) -> bool {
