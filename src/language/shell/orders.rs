@@ -193,6 +193,12 @@ fn repeat_as_a_whole(text: &str, parts: &[Part]) -> Option<Order> {
             _ => return None,
         }
     }
+    // A later `roll-back` has only names, and one order keeps its own.
+    let mut orders = parts.iter().filter(|part| !matches!(part, Part::Look));
+    if let (Some(Part::Order(only)), None) = (orders.next(), orders.next()) {
+        whole.words.clone_from(&only.words);
+        whole.has_sudo = only.has_sudo;
+    }
     Some(whole)
 }
 
