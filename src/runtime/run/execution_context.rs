@@ -34,7 +34,7 @@ pub(super) struct Rendered {
 /// What the look of a verb for paths has left for its other steps.
 #[derive(Debug)]
 pub(super) enum PathWork {
-    Put(PathRequest),
+    Put(Box<PathRequest>),
     /// `put-back` finishes the change that `take-out` has made.
     Left(Backup),
 }
@@ -53,8 +53,10 @@ impl PathWork {
 
     pub fn backup(&self) -> Option<Backup> {
         match self {
-            PathWork::Put(PathRequest::Put(change)) => Some(change.backup()),
-            PathWork::Put(_) => None,
+            PathWork::Put(request) => match &**request {
+                PathRequest::Put(change) => Some(change.backup()),
+                _ => None,
+            },
             PathWork::Left(backup) => Some(backup.clone()),
         }
     }

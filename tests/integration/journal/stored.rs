@@ -267,7 +267,7 @@ fn finish_paused_run_of(release: &str) {
     remove_notices(&format!("{release}-parked"));
     let case = &format!("{release}_release/parked/killed");
     let place = stored_run(case);
-    let runbook = data(&format!("stored/{release}_release/parked/start/a.runbook"));
+    let runbook = data(format!("stored/{release}_release/parked/start/a.runbook"));
     fs::copy(runbook, place.path("a.runbook")).expect("it is in the repository");
     let before = place.read("log");
     assert_eq!(before, "restart web\ndone-a\n");

@@ -44,7 +44,7 @@ impl Executor<'_> {
         match (step, work.as_deref()) {
             (PathStep::Look(verb), _) => {
                 let put = change.look(*verb).await?;
-                context.path_work = put.map(|put| Rc::new(PathWork::Put(put)));
+                context.path_work = put.map(|put| Rc::new(PathWork::Put(Box::new(put))));
             }
             (PathStep::IfDifferent(body), Some(_)) => {
                 return self.sequence(context.clone(), body, cleanups).await;
