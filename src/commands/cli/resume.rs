@@ -509,7 +509,8 @@ fn list_done_steps(interrupted: &Interrupted, to_repeat: &[StepPath]) {
         ));
     }
     for act in &open {
-        let (node, step) = (act.node.as_deref().unwrap_or("-"), act.path.statement());
+        let node = act.node.as_deref().unwrap_or("-");
+        let step = act.path.statement();
         say(&format!(
             "  {node}: outcome unknown, will be checked (if the check is inconclusive, you will be asked): {}\n",
             neutralise_text(step)

@@ -95,7 +95,7 @@ impl Interrupted {
                 .bodies()
                 .any(|body| self.past().has_ended_well(&body) && !lies_in(&body, removed))
             {
-                let before_hooks = path.parts().take_while(|it| !it.starts_with("hooks of "));
+                let before_hooks = path.parts().take_while(|part| !part.starts_with("hooks of "));
                 let step = if path.is_path_request() {
                     path.statement()
                 } else {

@@ -414,9 +414,11 @@ impl Shell {
         };
         loop {
             let was_reachable = self.is_reachable();
-            let progress = match task.words.first().is_some_and(|name| name == FILES) && !task.is_first() {
-                true => fetch::run(&mut self.world.borrow_mut(), &task),
-                false => self.world.borrow_mut().ask_program(&task),
+            let is_fetch = task.words.first().is_some_and(|name| name == FILES) && !task.is_first();
+            let progress = if is_fetch {
+                fetch::run(&mut self.world.borrow_mut(), &task)
+            } else {
+                self.world.borrow_mut().ask_program(&task)
             };
             if was_reachable && !self.is_reachable() {
                 self.has_cut_off.set(true);

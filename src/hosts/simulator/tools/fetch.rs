@@ -52,10 +52,10 @@ fn find(world: &World, host: usize, path: &str, is_pattern: bool) -> Progress {
     let fixed = path[..wild].rfind('/').map_or(0, |at| at + 1);
     let found = matching(world, host, path).into_iter();
     let found: Vec<String> = found.map(|name| describe(name, &name[fixed..])).collect();
-    match found.is_empty() {
-        true => complain(1, format!("no file matches {path}")),
-        false => print(found.join("//next ")),
+    if found.is_empty() {
+        return complain(1, format!("no file matches {path}"));
     }
+    print(found.join("//next "))
 }
 
 /// No wildcard matches a `/`.

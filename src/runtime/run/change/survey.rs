@@ -50,7 +50,7 @@ pub(in crate::run) async fn survey(
     let mut due = nodes.difference(&out);
     due = due
         .iter()
-        .filter(|it| !run.goes_on_without(it))
+        .filter(|node| !run.goes_on_without(node))
         .cloned()
         .collect();
     survey.find_inputs(&steps, &due)?;
@@ -168,7 +168,7 @@ impl<'s> Survey<'s, '_> {
             StepKind::Command(call) => call.has_local_file(),
             kind => matches!(kind, StepKind::Locally(_)),
         };
-        let others = self.on.body.iter().filter(|it| !it.is_path_verb());
+        let others = self.on.body.iter().filter(|step| !step.is_path_verb());
         let has_files = !self.run.plan.inventory.is_simulated
             && !self.run.has_held_back()
             && !others
